@@ -18,9 +18,11 @@ def other_admins(mirror: Mirror, own_user: str) -> set[str]:
 
 
 def is_last_admin(mirror: Mirror, own_user: str, user_id: str) -> bool:
-    """Tell whether the account is an admin or was the last, and all others are in the bin.
+    """Return whether the account is the last admin of lldap that is not in the recycle bin.
 
-    An LldapMembership that is deleted together with its user ends first.
+    An account also counts if the operator noted it as the last admin when it left lldap_admin. That
+    is needed when an LldapUser and its LldapMembership are deleted together, because the membership
+    ends first.
     """
     admins = other_admins(mirror, own_user)
     group, user = mirror.group_by_name(LLDAP_ADMIN), mirror.user(user_id)

@@ -1,4 +1,4 @@
-"""Looks up what people declared and what lldap has, by user or group."""
+"""Looks up the Kubernetes objects and the lldap state of an account or group in the caches."""
 
 import datetime
 from collections.abc import Iterable, Mapping
@@ -30,19 +30,20 @@ from controller.ownership.signature import Signer
 from lldap import Group, Mirror, User
 from lldap.names import BUILT_IN_GROUPS
 
-RESTORE_SECONDS = 60.0  # for objects that are applied or restored one after the other
+RESTORE_SECONDS = 60.0
+"""How long a new object waits for related objects that are applied or restored after it."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Account:
-    """Holds one account, its LldapUser, and what is recorded for it."""
+    """An lldap account with its LldapUser, its groups and its record of grants."""
 
     user: User
     owner: Resource | None
     active_owner: Resource | None
-    """The owner, unless it is paused or in dry-run."""
+    """The account's LldapUser. It is None if there is none, or if it is paused or in dry-run."""
     named: Mapping[str, str]
-    """spec.groups of the active owner; see `named_groups`."""
+    """The names in spec.groups of `active_owner`, keyed by their normalised form."""
     disabled: bool
     group_ids: frozenset[int]
     record: GrantRecord
@@ -50,10 +51,11 @@ class Account:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class CacheView:
-    """Reads the caches of Kubernetes and lldap at the time `now`. It is thread-safe.
+    """A thread-safe view of the informer cache and the lldap cache (`Mirror`) at the time `now`.
 
-    An object counts for an account or group only if the owner attribute in lldap names it. What a
-    spec or a status claims is not enough.
+    An object owns an account or group if the owner attribute in lldap names that object. If the
+    attribute is missing or names an object that is gone, a status that the operator has signed also
+    counts. Naming the account or group in a spec or in an unsigned status is not enough.
     """
 
     settings: Settings
@@ -64,45 +66,65 @@ class CacheView:
     records: GrantRecords
     now: datetime.datetime
     subject: Resource | None = None
-    """The object that is reconciled. It acts even in dry-run: that is what a preview shows."""
+    """The object that is being reconciled, or None if the view is not for one object.
+
+    Its spec counts even in dry-run, so that the preview shows what a real reconcile would do.
+    """
     subject_entry: Entry | None = None
-    """The account or group that the subject has, or would get."""
+    """The account or group that the reconciled object owns, or would own after this reconcile."""
     retaining: bool = False
-    """The subject, an LldapUser, is about to go and leave its account. An LldapGroup has gone."""
+    """Whether the reconciled object is being deleted while its account or group stays in lldap.
+
+    An LldapUser then still counts as the account's owner. An LldapGroup counts as already gone.
+    """
     password_fails: bool = False
-    """The subject, an LldapUser in dry-run, could not replace its account's password."""
+    """Whether the dry run of an LldapUser found that replacing the password would fail."""
     admissions: Mapping[str, Resource | None] = field(default_factory=dict)
-    """Generated memberships that the API server has just admitted, or refused (None), by `pair`."""
+    """The results of recent requests to create generated LldapMemberships.
+
+    The key is `pair(user, group)`. The value is the new object, or None if the API server refused
+    it.
+    """
 
     def of(self, subject: Resource, entry: Entry | None = None) -> Self:
-        """Return a copy for a pass over `subject`."""
+        """Return a copy of this view for a reconcile of `subject`."""
         return replace(self, subject=subject, subject_entry=entry)
 
     @property
     def author(self) -> Author:
-        """Return the name under which this operator records its reasons."""
+        """The cluster and instance that this operator records as the author of its grants."""
         return Author(self.settings.cluster, self.settings.instance)
 
     def is_own(self, author: Author) -> bool:
-        """Tell whether it is this operator, or its predecessor in a cluster that is gone."""
+        """Return whether `author` is this operator, or the same instance in a dead cluster."""
         return self.settings.is_responsible_for(*author)
 
     # --- objects ---------------------------------------------------------------------------
 
     def is_subject(self, resource: Resource | None) -> bool:
-        """Tell whether this object is the one that is reconciled."""
+        """Return whether `resource` is the object that is being reconciled."""
         return bool(resource and self.subject and resource.uid == self.subject.uid)
 
     def is_active(self, resource: Resource) -> bool:
-        """Tell whether its spec counts: it is neither paused nor in dry-run."""
+        """Return whether the object is neither paused nor in dry-run, so that its spec applies.
+
+        The object that is being reconciled always counts as active, so that a dry run can preview
+        its spec.
+        """
         return self.is_subject(resource) or not is_suspended(resource)
 
     def restore_seconds_left(self, resource: Resource) -> float:
-        """Return for how long the object is so new that the rest of a restore may still follow."""
+        """Return the seconds left of the first minute after the object was created.
+
+        A restore creates objects one by one, so related objects may still arrive in that time.
+        """
         return max(0.0, RESTORE_SECONDS - seconds_since(resource.created, lambda: self.now))
 
     def owner(self, entry: Entry) -> Resource | None:
-        """Return the object of an account or group; that of a built-in group has it by its name."""
+        """Return the LldapUser or LldapGroup that owns the account or group, if any.
+
+        The LldapGroup of a built-in group is found by its fixed name, not by the owner attribute.
+        """
         own = self.subject_entry
         if own is not None and (own.id, own.uuid) == (entry.id, entry.uuid):
             return None if self.retaining and isinstance(entry, Group) else self.subject
@@ -114,12 +136,12 @@ class CacheView:
         return self.cache.get(LLDAP_GROUP, self.settings.virtual_group_namespace, name)
 
     def active_owner(self, entry: Entry) -> Resource | None:
-        """Return the owner, unless it is paused or in dry-run."""
+        """Return the object that owns the account or group, unless it is paused or in dry-run."""
         owner = self.owner(entry)
         return owner if owner is not None and self.is_active(owner) else None
 
     def account(self, user: User) -> Account:
-        """Return the account with its LldapUser, its groups and its record."""
+        """Return the account with its LldapUser, its groups and its record of grants."""
         owner = self.owner(user)
         active = owner if owner is not None and self.is_active(owner) else None
         return Account(
@@ -135,15 +157,18 @@ class CacheView:
         )
 
     def disabled_reason(self, owner: Resource, user: User | None) -> Reason | None:
-        """Return Disabled or Expired, if the account is to have no access."""
+        """Return Disabled or Expired if the account must be locked out, and otherwise None."""
         return disabled_reason(owner, self.now, user, is_signed=self._has_signed_lock_out(owner))
 
     def inherited_lock_out(self, owner: Resource, user: User) -> str:
-        """Return the uid of an earlier object whose spec.disabled still holds, or else ""."""
+        """Return the uid of an earlier LldapUser whose spec.disabled still applies, or ""."""
         return inherited_lock_out(owner, user, is_signed=self._has_signed_lock_out(owner))
 
     def copy_lock_out_to_status(self, owner: Resource, user: User) -> None:
-        """Write the signed copy of an inherited lock-out, or remove it."""
+        """Write the uid of the earlier LldapUser that disabled the account to status.disabledBy.
+
+        The uid is signed. Both fields are cleared if no earlier LldapUser's lock-out applies.
+        """
         uid = self.inherited_lock_out(owner, user) or None
         signature = uid and self.signer.sign(owner.uid, self.settings.instance, (DISABLED_BY, uid))
         owner.status.update({DISABLED_BY: uid, DISABLED_BY_SEAL: signature})
@@ -154,9 +179,10 @@ class CacheView:
         return bool(uid) and self.signer.verify(signature, owner.uid, instance, (DISABLED_BY, uid))
 
     def _record(self, user: User, owner: Resource | None) -> GrantRecord:
-        """Return the account's record of grants, from memory if lldap has lost it.
+        """Return the account's record of grants, or a copy if the attribute is missing in lldap.
 
-        A lost record with only another operator's grants stays lost: that one may have erased it.
+        The copy is ignored if the account has no LldapUser here and all its grants are from other
+        operators, because those operators may have erased the attribute on purpose.
         """
         record = self.records.read(user, owner)
         if owner is not None or stored_values(user):
@@ -165,17 +191,24 @@ class CacheView:
         return record if any(not each or self.is_own(each) for each in authors) else GrantRecord()
 
     def groups(self, group_ids: Iterable[int]) -> list[Group]:
-        """Return the groups with these ids that exist, sorted by id."""
+        """Return the groups with these ids, sorted by id. Unknown ids are skipped."""
         return [group for group in map(self.mirror.group, sorted(group_ids)) if group is not None]
 
     def memberships(self, user_id: str, group_name: str) -> list[Resource]:
-        """Return all memberships that name the two, except those whose finalizer has run."""
+        """Return the LldapMemberships that name this user and this group.
+
+        Deleted objects from which the operator has already removed its finalizer are left out.
+        """
         cached = self.cache.by_lldap_name(LLDAP_MEMBERSHIP, pair(user_id, group_name))
         found = [self.subject if self.subject and self.is_subject(m) else m for m in cached]
         return [each for each in found if not is_finalized(each)]
 
     def signed_edge(self, membership: Resource) -> Edge | None:
-        """Return the user and group in its status, if this operator has signed them."""
+        """Return the user and group that the LldapMembership's status records.
+
+        Return None unless this operator signed that status, and the status is for the current lldap
+        server.
+        """
         status = membership.recorded
         edge = Edge.recorded(status)
         if edge is None or status.get("server") != self.mirror.server_uuid:
@@ -190,23 +223,28 @@ class CacheView:
     # --- namespaces ------------------------------------------------------------------------
 
     def may_name(self, namespace: str, account: Account) -> bool:
-        """Tell whether an LldapMembership there may put the account into groups."""
+        """Return whether an LldapMembership in `namespace` may add the account to groups."""
         if account.owner is not None:
             return account.owner.namespace == namespace
         return self.is_open_to_all(account.user)
 
     def may_join(self, namespace: str, group: Group) -> bool:
-        """Tell whether users there may join the group under the name that it has in lldap."""
+        """Return whether users in `namespace` may join the group under its current lldap name."""
         owner = self.owner(group)
         if owner is None:
             return self.is_open_to_all(group)
         if not self.is_active(owner):
             return owner.namespace == namespace
-        # The name of a group that is being renamed may be meant for another one.
+        # A group that is being renamed cannot be joined under its old name, because that name may
+        # be intended for another group.
         return lldap_name_of(owner) == name_of(group) and allows(owner, namespace)
 
     def is_open_to_all(self, entry: Entry) -> bool:
-        """Tell whether nobody manages the entry, and unmanaged references are allowed."""
+        """Return whether objects in any namespace may refer to this account or group.
+
+        That requires LLDAP_ALLOW_UNMANAGED_REFERENCES, and that no object owns the entry or is
+        about to. It never applies to a built-in group.
+        """
         if not self.settings.allow_unmanaged_references:
             return False
         if isinstance(entry, Group) and is_built_in(entry.display_name):
@@ -216,5 +254,5 @@ class CacheView:
 
 
 def is_finalized(membership: Resource) -> bool:
-    """Tell whether it is deleted and only the finalizers of others hold it."""
+    """Return whether the LldapMembership is being deleted and our finalizer is already gone."""
     return membership.deleting and LLDAP_MEMBERSHIP.finalizer not in membership.finalizers

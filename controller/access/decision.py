@@ -1,4 +1,8 @@
-"""Joins the answers of the sources into one verdict on an account in a group."""
+"""Decides whether an account belongs in a group, by combining the states of all its grants.
+
+A grant is one cause for a membership: a name in spec.groups, an explicit LldapMembership, or a name
+in spec.includeGroups. The modules in `sources/` evaluate the grants of one kind each.
+"""
 
 from collections.abc import Iterable
 from dataclasses import replace
@@ -13,7 +17,11 @@ from controller.harness import Resource
 
 
 def decide_all(account: AccountFacts, group_ids: Iterable[int]) -> list[Decision]:
-    """Decide the groups as they are to be in the end, when each removal has had its effects."""
+    """Decide for each of the groups whether the account belongs in it.
+
+    Leaving one group can end the membership in the groups that include it. So those groups are
+    decided again until no further removal follows.
+    """
     decisions = {key: decide(account, account.groups[key]) for key in group_ids}
     while left := {
         key
@@ -28,7 +36,11 @@ def decide_all(account: AccountFacts, group_ids: Iterable[int]) -> list[Decision
 
 
 def decide(account: AccountFacts, group: GroupFacts) -> Decision:
-    """Decide whether the account belongs in the group. Nothing else decides that."""
+    """Decide whether the account belongs in the group.
+
+    This is the only function that makes that decision. It combines the grants, and then applies the
+    exceptions for disabled accounts, protected accounts and pending admission.
+    """
     recorded = (*group.grants, *group.foreign_grants)
     if account.is_own_account:
         return Decision(group.group, Verdict.IGNORE, grants=recorded)
@@ -51,10 +63,15 @@ def decide(account: AccountFacts, group: GroupFacts) -> Decision:
 
 
 def _join(account: AccountFacts, group: GroupFacts, included: list[Evaluation]) -> Decision:
-    """The account joins if one reason asks, and leaves when the last reason has ended."""
+    """Combine the evaluations of all grants for the group into one decision.
+
+    The account joins if at least one grant is active, and leaves when its last grant has ended.
+    """
     written = membership.evaluate(account, group)
     if any(each.cause is Cause.RETAINED for each in written):
-        # A name that takes over at once must find the member as a later one would.
+        # After an LldapMembership is deleted with Retain, the member counts as added in lldap.
+        # Clear `given` now, so that a name in spec.groups that takes the member over in this
+        # reconcile records the same grant as it would in a later reconcile.
         group = replace(group, grants=tuple(replace(r, given=False) for r in group.grants))
     direct = (*written, spec_groups.evaluate(account, group))
     evaluations = [_ask_group_owner(account, group, each) for each in direct if each is not None]
@@ -100,10 +117,11 @@ def _strongest(effective: list[Evaluation]) -> tuple[Verdict, Evaluation]:
 
 
 def _to_record(effective: list[Evaluation], evaluations: list[Evaluation]) -> list[Evaluation]:
-    """Keep an ended reason while a name or a membership waits to take its place.
+    """Return the evaluations whose grants are to be stored in the record of grants.
 
-    Else a member that only waits for admission or a finalizer could pass for one that was added in
-    lldap, or for one that is only included.
+    An ended grant stays recorded while a name in spec.groups or an LldapMembership waits for
+    admission or for its finalizer. Otherwise the waiting member could be mistaken for a member that
+    was added in lldap, or for a member that is only there through includeGroups.
     """
     if not any(each.grant for each in effective):
         return evaluations
@@ -118,7 +136,11 @@ def _grants(evaluations: list[Evaluation]) -> tuple[Grant, ...]:
 
 
 def _without_superseded(evaluations: list[Evaluation]) -> list[Evaluation]:
-    """Once a name or a membership is recorded, removing that alone takes the member out."""
+    """Drop leftover grants once spec.groups or an LldapMembership has a grant for the group.
+
+    An example is the grant of an LldapMembership that was deleted with Retain. If that grant
+    stayed, removing the group from spec.groups later would not remove the member.
+    """
     if len(evaluations) < 2:
         return evaluations
     states = {
@@ -140,24 +162,30 @@ def _weigh_inclusion(
     if included.state is GrantState.KEEP_ONLY and any(
         _is_refused(account, group, each) for each in others
     ):
-        # Else a namespace could stay in by deleting the object of its own, included group.
+        # The group no longer allows the account's namespace, so end this inclusion too. Otherwise
+        # a tenant could keep its users in the group by deleting its own included LldapGroup.
         return included._replace(state=GrantState.ENDED, cause=Cause.NOT_INCLUDED)
     is_recorded = group.grants or any(
         each.grant or each.state is GrantState.ENDED for each in others
     )
     if group.is_member and not is_recorded:
-        # A member that was added in lldap stays when it leaves the included group.
+        # This member was added in lldap. Record no grant, so that the member stays in this group
+        # when it later leaves the included group.
         return included._replace(grant=None)
     return included
 
 
-# --- what the group's object says --------------------------------------------------------------
+# --- allowedNamespaces and exactMembers of the LldapGroup --------------------------------------
 
 
 def _ask_group_owner(
     account: AccountFacts, group: GroupFacts, evaluation: Evaluation
 ) -> Evaluation:
-    """End a reason whose namespace the group's present owner does not allow."""
+    """End the evaluated grant if the group's LldapGroup does not allow the grant's namespace.
+
+    The exceptions below keep the member during a move of the group, an upgrade, a new install or a
+    restore.
+    """
     owner, namespace = group.owner, evaluation.namespace
     if owner is None or not (namespace and group.is_active) or _allows(owner, group, namespace):
         return evaluation
@@ -165,12 +193,14 @@ def _ask_group_owner(
     has_moved = grant is not None and not grant.shared and grant.namespace == namespace
     if grant is not None and has_moved:
         if group.is_built_in or owner.namespace in account.waiting_namespaces:
-            return evaluation  # See _is_out_of_reach; or the account is about to follow the group.
+            # The group has moved to another namespace. Keep the member if the group is built in
+            # (see `_is_out_of_reach`), or if an LldapUser there is waiting to adopt the account.
+            return evaluation
         if grant.author is None and group.keeps_old_members:
             return evaluation._replace(is_outdated=True)
     if group.is_built_in and group.is_member and account.owner is None and not group.is_overdue:
-        # A new install takes no rights from the accounts that the last one left. Once the list is
-        # written, their LldapUsers have a minute to arrive.
+        # A new install must not take privileges from accounts that the previous install left
+        # behind. Once the LldapGroup's spec is edited, their LldapUsers have a minute to appear.
         return evaluation._replace(ends_soon=not is_blank(owner))
     if group.new_for_seconds and (has_moved or group.is_built_in):
         return evaluation._replace(cause=Cause.RESTORING, valid_seconds=group.new_for_seconds)
@@ -178,10 +208,13 @@ def _ask_group_owner(
 
 
 def _allows(owner: Resource, group: GroupFacts, namespace: str) -> bool:
-    """The operator makes a built-in group's object anew after a prune or a change of namespace.
+    """Return whether the LldapGroup `owner` lets members from `namespace` stay in the group.
 
-    Such an object takes no member out under the guard, nor one that a former object allows. That
-    ends when it gets a list, so that a revocation there always works.
+    The operator recreates the LldapGroup of a built-in group, without allowedNamespaces, after a
+    prune or a change of LLDAP_VIRTUAL_GROUP_NAMESPACE. That blank object keeps all members if the
+    guard against mass deletion is on. It also keeps the members that the LldapGroup in the earlier
+    namespace allows. Both exceptions end with the first edit of the new object's spec, so that an
+    admin can still revoke a namespace.
     """
     return allows(owner, namespace) or (
         is_blank(owner)
@@ -190,7 +223,11 @@ def _allows(owner: Resource, group: GroupFacts, namespace: str) -> bool:
 
 
 def _is_refused(account: AccountFacts, group: GroupFacts, evaluation: Evaluation) -> bool:
-    """Tell whether allowedNamespaces ends the reason, even if its own object ends it too."""
+    """Return whether the group's allowedNamespaces refuses the namespace of the grant.
+
+    This is also checked for a grant that has already ended for another cause, such as a deleted
+    LldapMembership.
+    """
     grant = evaluation.grant
     if evaluation.state is GrantState.ENDED and grant and grant.source is not Source.INCLUDE:
         evaluation = _ask_group_owner(
@@ -202,7 +239,7 @@ def _is_refused(account: AccountFacts, group: GroupFacts, evaluation: Evaluation
 def _is_undeclared_member(
     account: AccountFacts, group: GroupFacts, effective: list[Evaluation]
 ) -> bool:
-    """Tell whether exactMembers of the group takes the account out."""
+    """Return whether the group has exactMembers and no object declares this member."""
     owner = group.owner
     if owner is None or not (group.is_member and group.is_active and is_exact(owner)):
         return False
@@ -211,7 +248,8 @@ def _is_undeclared_member(
     def counts(evaluation: Evaluation) -> bool:
         if evaluation.cause is not Cause.INCLUDED:
             return evaluation.is_declared
-        # An inclusion that only keeps members protects none that came in another way.
+        # An inclusion that adds no members protects an account from exactMembers only if the
+        # account joined through includeGroups alone, or is kept after an upgrade.
         protects = (
             evaluation.state is GrantState.ACTIVE or evaluation.is_outdated or is_only_included
         )
@@ -219,7 +257,8 @@ def _is_undeclared_member(
 
     return not (
         any(map(counts, effective))
-        # A written membership spares even an account that has no LldapUser, such as lldap's admin.
+        # An explicit LldapMembership protects its account from exactMembers even if the account
+        # has no LldapUser, as is usual for lldap's initial admin.
         or any(
             exempts(m.resource, owner, group.group) for m in group.memberships if not m.has_expired
         )
@@ -228,11 +267,14 @@ def _is_undeclared_member(
     )
 
 
-# --- what holds a change back ------------------------------------------------------------------
+# --- Exceptions that block a join or a removal -------------------------------------------------
 
 
 def _obstacle(account: AccountFacts, group: GroupFacts) -> Cause | None:
-    """Return what keeps the account from joining. It takes no member out."""
+    """Return the cause that keeps the account from joining the group, or None.
+
+    Such a cause never removes an existing member.
+    """
     if account.is_disabled:
         return Cause.DISABLED
     if group.is_member:
@@ -243,7 +285,11 @@ def _obstacle(account: AccountFacts, group: GroupFacts) -> Cause | None:
 
 
 def _is_included_once_admitted(account: AccountFacts, group: GroupFacts) -> bool:
-    """Tell whether a member would be added again as soon as admission has answered."""
+    """Return whether includeGroups would keep this member once pending admissions succeed.
+
+    Removing the member now would be pointless, because the operator would add it again as soon as
+    the API server admits the generated LldapMembership for the included group.
+    """
     if not (group.is_member and group.inclusions):
         return False
     admitted = account.once_admitted()
@@ -252,7 +298,11 @@ def _is_included_once_admitted(account: AccountFacts, group: GroupFacts) -> bool
 
 
 def _inclusion_without_owner(account: AccountFacts, group: GroupFacts) -> Decision | None:
-    """Keep a protected member that would be added again as soon as its LldapUser is gone."""
+    """Return a decision that keeps a protected account in a group that includes it, or None.
+
+    This applies while a disabled LldapUser is being deleted. That object may not lock the account
+    out, so includeGroups would add the account again as soon as the LldapUser is gone.
+    """
     if not (account.is_protected and account.is_finalizing and group.is_member):
         return None
     recorded = [key for key, each in account.groups.items() if each.grants or each.foreign_grants]
@@ -262,9 +312,11 @@ def _inclusion_without_owner(account: AccountFacts, group: GroupFacts) -> Decisi
 
 
 def _is_out_of_reach(account: AccountFacts, group: GroupFacts) -> bool:
-    """Tell whether the group is built in, and was granted by a namespace that had it as its own.
+    """Return whether the member of a built-in group was added from the group's former namespace.
 
-    That is so after a change of LLDAP_VIRTUAL_GROUP_NAMESPACE, which must not remove the admins.
+    This is the case after a change of LLDAP_VIRTUAL_GROUP_NAMESPACE, until the new LldapGroup
+    allows the former namespace. Such a member is left alone, because changing the setting must not
+    remove the admins.
     """
     return group.is_built_in and any(
         not each.shared
@@ -275,8 +327,13 @@ def _is_out_of_reach(account: AccountFacts, group: GroupFacts) -> bool:
 
 
 def _passes_up(account: AccountFacts, group: GroupFacts) -> GrantState | None:
-    """Say what the account's own place in `group` means for the groups that include it."""
-    # The inclusions of an active group are left out here, because the caller follows them itself.
+    """Return how the account's membership in `group` counts for the groups that include `group`.
+
+    ACTIVE means that an including group adds the account, and KEEP_ONLY that it only keeps an
+    existing member. None means that this membership does not count.
+    """
+    # The caller follows the includeGroups of an active LldapGroup itself. For any other group, the
+    # includeGroups grants that are already recorded are evaluated here.
     kept = [] if group.is_active else include.evaluate(account, group, lambda _: None)
     direct = _join(account, group, kept)
     if direct.verdict is Verdict.JOIN:

@@ -12,7 +12,7 @@ ADDED = "addedByOperator"
 
 @dataclass(frozen=True, slots=True)
 class Edge:
-    """Holds the ids and uuids of the two ends, as lldap had them."""
+    """The ids and uuids of the account and the group of one membership in lldap."""
 
     user_id: str
     user_uuid: str
@@ -21,12 +21,12 @@ class Edge:
 
     @classmethod
     def between(cls, user: User, group: Group) -> Self:
-        """Return the edge from the user to the group."""
+        """Return the edge for this user's membership in this group."""
         return cls(user.id, user.uuid, group.id, group.uuid)
 
     @classmethod
     def recorded(cls, status: Object) -> Self | None:
-        """Return what a status records, or None if anything is missing."""
+        """Read the edge from an LldapMembership's status. Return None if a field is missing."""
         values = [status.get(name) for name in EDGE_FIELDS]
         match values:
             case [str(user), str(user_uuid), int(group), str(group_uuid)]:
@@ -34,11 +34,11 @@ class Edge:
         return None
 
     def record(self, status: Object) -> None:
-        """Write the edge into a status."""
+        """Write the ids and uuids of the user and the group into an LldapMembership's status."""
         status["userId"], status["userUuid"] = self.user_id, self.user_uuid
         status["groupId"], status["groupUuid"] = self.group_id, self.group_uuid
 
     @property
     def signed_values(self) -> list[object]:
-        """Return what the seal covers."""
+        """The values that the signature in the LldapMembership's status covers."""
         return [self.user_uuid, self.group_id, self.group_uuid]

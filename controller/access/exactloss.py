@@ -1,4 +1,4 @@
-"""Foresees whom exactMembers takes out once an object is gone, for the dry run of a deletion."""
+"""Predicts which members exactMembers will remove after an object is deleted, for dry runs."""
 
 from dataclasses import replace
 
@@ -10,7 +10,11 @@ from controller.access.verdict import Cause, Decision, Verdict
 
 
 def leaves_after_deletion(plan: AccessPlan) -> list[Decision]:
-    """Return the exact groups that the account then leaves, and those that include them."""
+    """Return the removals that follow once the deletion in `plan` has been carried out.
+
+    These are the groups whose exactMembers then removes the account, and the groups that include
+    them. The list is empty if exactMembers removes the account from no group.
+    """
     facts = _once_applied(plan)
     if facts.is_finalizing:
         facts = facts.without_owner()
@@ -24,7 +28,7 @@ def leaves_after_deletion(plan: AccessPlan) -> list[Decision]:
 
 
 def _once_applied(plan: AccessPlan) -> AccountFacts:
-    """Return the facts after the plan, and after the minute that exactMembers waits."""
+    """Return the facts as they will be when the plan is applied and exactMembers' wait is over."""
     groups = {key: _overdue(each) for key, each in plan.facts.groups.items()}
     joined = {each.group.id for each in plan.join}
     for each in plan.decisions:
@@ -38,7 +42,11 @@ def _once_applied(plan: AccessPlan) -> AccountFacts:
 
 
 def _overdue(group: GroupFacts) -> GroupFacts:
-    """A membership that is deleted with Retain spares its member only until it is gone."""
+    """Return the facts of a group with exactMembers as they will be after its one-minute wait.
+
+    LldapMemberships that are being deleted with Retain are left out, because they protect their
+    member from exactMembers only while they exist.
+    """
     if group.owner is None or not is_exact(group.owner):
         return group
     staying = (

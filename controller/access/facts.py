@@ -1,4 +1,4 @@
-"""The input of the decision: frozen facts about one account and the groups that concern it."""
+"""Defines the input of `decide`: immutable facts about one account and its relevant groups."""
 
 import enum
 from collections.abc import Collection, Mapping
@@ -13,16 +13,23 @@ from lldap import Group
 
 
 class Admission(enum.Enum):
-    """Says what the API server thinks of a name in spec.groups."""
+    """The state of the generated LldapMembership for a name in spec.groups.
 
-    ADMITTED = enum.auto()  # Its generated membership exists.
-    PENDING = enum.auto()  # Its generated membership is still to be created.
-    DENIED = enum.auto()  # The API server has just refused that.
-    REPLACED = enum.auto()  # A written LldapMembership takes the place of the generated one.
+    The operator generates that object so that admission policies can check the membership.
+    """
+
+    ADMITTED = enum.auto()
+    """The generated LldapMembership exists."""
+    PENDING = enum.auto()
+    """The generated LldapMembership has not been created yet."""
+    DENIED = enum.auto()
+    """The API server has just refused to create the generated LldapMembership."""
+    REPLACED = enum.auto()
+    """A person has applied an LldapMembership that takes the place of the generated object."""
 
 
 class SpecName(NamedTuple):
-    """Describes the name in spec.groups that means a group."""
+    """A group name in spec.groups, with the state of its generated LldapMembership."""
 
     name: str
     admission: Admission
@@ -30,64 +37,78 @@ class SpecName(NamedTuple):
 
 
 class ExplicitMembership(NamedTuple):
-    """Describes an LldapMembership that a person wrote for the account and a group."""
+    """An LldapMembership that a person applied, as opposed to one generated for spec.groups."""
 
     resource: Resource
     is_active: bool = True
-    """It is neither paused nor in dry-run."""
+    """Whether the LldapMembership is neither paused nor in dry-run."""
     has_expired: bool = False
     may_name_user: bool = True
-    """Its namespace may put the account into groups."""
+    """Whether objects in the LldapMembership's namespace may add this account to groups."""
 
 
 class Inclusion(NamedTuple):
-    """Describes a name in spec.includeGroups. Unless it `adds`, it only keeps members."""
+    """One name in spec.includeGroups, with the lldap group that the name refers to.
+
+    If `adds` is false, the inclusion keeps existing members but adds no new members.
+    """
 
     group: Group
     name: str
     adds: bool = True
     is_outdated: bool = False
-    """Only an older release allowed it; see GroupFacts.keeps_old_members."""
+    """Whether only an older release allowed this inclusion. See `GroupFacts.keeps_old_members`."""
     valid_seconds: float | None = None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class GroupFacts:
-    """Holds what is known about one group, as far as it concerns the account."""
+    """The facts about one group that are needed to decide one account's membership in it."""
 
     group: Group
     is_member: bool = False
     owner: Resource | None = None
     is_active: bool = False
-    """The group has an LldapGroup that is neither paused nor in dry-run."""
+    """Whether the group has an LldapGroup that is neither paused nor in dry-run."""
     is_returning: bool = False
-    """The account is a member, and a restored LldapGroup is about to take the group back."""
+    """Whether the account is a member, and a restored LldapGroup is about to adopt the group."""
     is_built_in: bool = False
     is_guarded: bool = False
-    """The group is built in, and the guard against mass deletion is on."""
+    """Whether the group is built in and LLDAP_MASS_DELETION_THRESHOLD is above zero."""
     former_objects: tuple[Resource, ...] = ()
-    """These stood for the built-in group before its namespace was changed."""
+    """The LldapGroups of this built-in group from before LLDAP_VIRTUAL_GROUP_NAMESPACE changed."""
     is_open_to_all: bool = False
-    """No object manages the group, and LLDAP_ALLOW_UNMANAGED_REFERENCES is on."""
+    """Whether no object manages the group and LLDAP_ALLOW_UNMANAGED_REFERENCES is on."""
     joinable_name: str | None = None
-    """The name under which the group can be joined now. It has none while it is being renamed."""
+    """The normalised name under which the account can join the group now.
+
+    It is None while the group is being renamed, or if this name still refers to another, renamed
+    group of the account.
+    """
     names: tuple[str, ...] = ()
-    """All names that mean the group for this account, as lldap compares them."""
+    """The normalised names that refer to this group for this account, including former names."""
     grants: tuple[Grant, ...] = ()
-    """The recorded reasons that this operator answers for."""
+    """The account's recorded grants for this group that this operator is responsible for."""
     foreign_grants: tuple[Grant, ...] = ()
+    """The recorded grants of operators in other clusters or with other instance names."""
     spec_name: SpecName | None = None
     memberships: tuple[ExplicitMembership, ...] = ()
     inclusions: tuple[Inclusion, ...] = ()
     new_for_seconds: float = 0.0
-    """For so long the LldapGroup is so new that a restore or a move may still be under way."""
+    """The seconds for which a newly created LldapGroup still waits for a restore or a move.
+
+    It is 0 once the LldapGroup is a minute old or its spec has been edited.
+    """
     keeps_old_members: bool = False
-    """The group's spec has not changed since an upgrade, which must take nobody out."""
+    """Whether members that only an older release allowed may stay in the group.
+
+    An upgrade must not remove members, so they stay until the LldapGroup's spec is next edited.
+    """
     is_overdue: bool = False
-    """The account was named for removal a minute ago."""
+    """Whether the LldapGroup announced the removal of this member at least a minute ago."""
 
     def accepts(self, namespace: str) -> bool:
-        """Tell whether users of the namespace may join the group."""
+        """Return whether users in `namespace` may join the group."""
         if self.owner is None:
             return self.is_open_to_all
         return (
@@ -95,22 +116,23 @@ class GroupFacts:
         )
 
     def can_join(self, namespace: str, name: str) -> bool:
-        """Tell whether they may join it under this name, which is as lldap compares it."""
+        """Return whether users in `namespace` may join the group under the normalised `name`."""
         return name == self.joinable_name and self.accepts(namespace)
 
     def grant_of(self, source: Source) -> Grant | None:
-        """Return a recorded reason of the source. spec.groups has at most one."""
+        """Return the first recorded grant from `source`, or None. spec.groups has at most one."""
         return next((each for each in self.grants if each.source is source), None)
 
     def granted_to(self, namespace: str) -> Grant | None:
-        """Return a recorded reason by which the namespace itself has put the account here."""
+        """Return a grant recorded for spec.groups or an LldapMembership in `namespace`, or None."""
         direct = (each for each in self.grants if each.source is not Source.INCLUDE)
         return next((each for each in direct if each.namespace == namespace), None)
 
     def replaceable_by(self, namespace: str) -> Grant | None:
-        """Return a recorded reason that a name or a membership of the namespace may take over.
+        """Return a grant that spec.groups or an LldapMembership in `namespace` may take over.
 
-        That is its own, or an inclusion whose LldapGroup is gone and so could never end it.
+        That is a grant from the same namespace. Failing that, it is an includeGroups grant whose
+        LldapGroup is gone, because no object could otherwise end that grant.
         """
         granted = self.granted_to(namespace)
         if granted is None and self.owner is None and self.is_member and not self.is_returning:
@@ -122,7 +144,7 @@ class GroupFacts:
 
     @property
     def was_given(self) -> bool:
-        """Tell whether the operator added the member, or is about to."""
+        """Whether the operator added the account to this group, or would be the one to add it."""
         if self.grants or self.foreign_grants:
             return all(each.given for each in (*self.grants, *self.foreign_grants))
         return not self.is_member
@@ -137,7 +159,7 @@ class GroupFacts:
         by: str = "",
         owner_uid: str = "",
     ) -> Grant:
-        """Return the reason to record for something that asks for the group."""
+        """Build the grant to record for an object in `namespace` that asks for this group."""
         return Grant(
             source=source,
             group_id=self.group.id,
@@ -154,52 +176,63 @@ class GroupFacts:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class AccountFacts:
-    """Holds all that the decision knows about one account."""
+    """All the facts about one account that `decide` needs."""
 
     author: Author
-    """This is the operator that decides."""
+    """The cluster and instance of the operator that makes the decision."""
     groups: Mapping[int, GroupFacts] = field(default_factory=dict)
     owner: Resource | None = None
     is_active: bool = False
-    """The account has an LldapUser that is neither paused nor in dry-run."""
+    """Whether the account has an LldapUser that is neither paused nor in dry-run."""
     is_disabled: bool = False
     has_disabled_address: bool = False
     is_protected: bool = False
-    """It has rights from elsewhere, so its LldapUser may not disable it."""
+    """Whether the account should be disabled, but its LldapUser may not change the account.
+
+    That happens when the account is in a built-in group that does not allow the LldapUser's
+    namespace.
+    """
     is_finalizing: bool = False
-    """Its LldapUser is about to go and to leave the account in lldap."""
+    """Whether the LldapUser is being finalized right now, and its account will stay in lldap."""
     is_returning: bool = False
-    """A restored LldapUser is about to take the account back."""
+    """Whether an LldapUser that was restored from a backup is about to adopt the account again."""
     is_own_account: bool = False
+    """Whether this is the account with which the operator logs in to lldap."""
     is_managed_elsewhere: bool = False
-    """Its objects are in another cluster, or in a namespace that is not watched."""
+    """Whether the account's LldapUser is in another cluster or in an unwatched namespace."""
     is_untouchable: bool = False
-    """It is in the recycle bin, and the deletion delay is not over."""
+    """Whether the account is in the recycle bin and its lock-out has not begun yet."""
     new_for_seconds: float = 0.0
-    """For so long the LldapUser is so new that the rest of a restore may still follow."""
+    """The seconds left of the LldapUser's first minute, in which a restore may still be running."""
     waiting_namespaces: frozenset[str] = frozenset()
-    """These namespaces have an LldapUser that waits for the account."""
+    """The namespaces of the LldapUsers that name this account, and so may take it over."""
     joining_blocked: Cause | None = None
-    """This keeps the account from joining any group."""
+    """The cause that keeps the account from joining any group, or None if it may join groups."""
     is_from_other_namespace: bool = False
-    """It was adopted without a hand-over or invitation, so it joins no built-in group."""
+    """Whether the account was adopted from another namespace without a hand-over or invitation.
+
+    Such an account joins no built-in group. The field is only set if `groups` has a built-in group.
+    """
     privileged_namespace: str = ""
-    """This is LLDAP_VIRTUAL_GROUP_NAMESPACE."""
+    """The value of LLDAP_VIRTUAL_GROUP_NAMESPACE, where the LldapGroups of built-in groups are."""
 
     @property
     def is_going(self) -> bool:
-        """Tell whether the deletion of its LldapUser may be about to take groups away."""
+        """Whether the LldapUser is being deleted without Retain, so the account may lose groups.
+
+        It is false while the LldapUser is paused or in dry-run, and when `is_finalizing` is set.
+        """
         owner = self.owner
         is_deleted = owner is not None and owner.deleting and not says_retain(owner)
         return is_deleted and self.is_active and not self.is_finalizing
 
     def after_leaving(self, group_ids: Collection[int]) -> Self:
-        """Return the facts as they are once the account has left these groups."""
+        """Return the facts as they will be once the account has left these groups."""
         left = {key: replace(self.groups[key], is_member=False, grants=()) for key in group_ids}
         return replace(self, groups={**self.groups, **left})
 
     def once_admitted(self) -> Self:
-        """Return the facts as they are if admission agrees to each name that waits for it."""
+        """Return the facts as they will be if all pending LldapMemberships are admitted."""
         admitted = {
             key: replace(each, spec_name=each.spec_name._replace(admission=Admission.ADMITTED))
             for key, each in self.groups.items()
@@ -208,7 +241,7 @@ class AccountFacts:
         return replace(self, groups={**self.groups, **admitted})
 
     def without_owner(self) -> Self:
-        """Return the facts as they are once the LldapUser is gone and the account is unmanaged."""
+        """Return the facts as they will be once the account's LldapUser is gone."""
         groups = {
             key: replace(each, memberships=tuple(map(_without_user, each.memberships)))
             for key, each in self.groups.items()

@@ -1,4 +1,4 @@
-"""Finds the objects that stood for a built-in group in an earlier LLDAP_VIRTUAL_GROUP_NAMESPACE."""
+"""Finds the LldapGroups of built-in groups in an earlier LLDAP_VIRTUAL_GROUP_NAMESPACE."""
 
 from controller.access.cacheview import CacheView
 from controller.api import BUILT_IN_ANNOTATION, LLDAP_GROUP
@@ -9,7 +9,7 @@ from lldap import Group
 
 
 def is_former_object(settings: Settings, resource: Resource) -> bool:
-    """Tell whether the operator made this LldapGroup for a built-in group in another namespace."""
+    """Return whether this is the LldapGroup of a built-in group, left in an earlier namespace."""
     return (
         BUILT_IN_ANNOTATION in resource.annotations
         and resource.namespace != settings.virtual_group_namespace
@@ -18,7 +18,11 @@ def is_former_object(settings: Settings, resource: Resource) -> bool:
 
 
 def former_objects(view: CacheView, group: Group) -> tuple[Resource, ...]:
-    """Return the former objects of a built-in group. Only operators may write their status."""
+    """Return the LldapGroups that represented this built-in group in earlier namespaces.
+
+    An object counts only if its status has the group's uuid. Tenants can copy the name and the
+    annotation, but normally have no permission to write a status.
+    """
     return tuple(
         each
         for each in view.cache.by_lldap_name(LLDAP_GROUP, name_of(group))

@@ -1,4 +1,8 @@
-"""Builds the facts about one account from the caches, and recovers what the record lacks."""
+"""Builds the facts about one account from the caches, as the input for `decide`.
+
+It also resolves the former names of renamed groups, and infers grants that are missing from the
+account's record of grants.
+"""
 
 from collections.abc import Callable, Collection, Iterable, Iterator
 from dataclasses import replace
@@ -47,11 +51,16 @@ from lldap.names import group_key
 def gather_facts(
     view: CacheView, account: Account, groups: Iterable[Group], overdue: Group | None = None
 ) -> AccountFacts:
-    """Return the facts for deciding `groups`, and for the included groups that can matter."""
+    """Return the facts needed to decide the account's membership in each of `groups`.
+
+    The result also covers the included groups that can affect those decisions. `overdue` is a group
+    whose LldapGroup announced the removal of this account at least a minute ago.
+    """
     found: dict[int, GroupFacts] = {}
     given = {each.id: each for each in groups}
     waiting, renamed = list(given.values()), _names_of_renamed_groups(view, account)
-    reach = cache(partial(names_in_reach, view, account))  # Most groups include none.
+    # Compute the relevant group names lazily, because only groups with includeGroups need them.
+    reach = cache(partial(names_in_reach, view, account))
     while waiting:
         group = waiting.pop()
         if group.id not in found:
@@ -97,7 +106,12 @@ def gather_facts(
 
 
 def _awaits_password(view: CacheView, account: Account) -> bool:
-    """A preview of a living LldapUser waits only if the real pass could set no password first."""
+    """Return whether the account may join no group until its LldapUser has replaced the password.
+
+    Pausing the LldapUser does not end this wait, because the former holder can still log in. The
+    LldapUser's own dry run assumes that the password is replaced first, unless the dry run found
+    that this would fail or the LldapUser is being deleted.
+    """
     owner = account.owner
     if owner is None:
         return False
@@ -215,7 +229,8 @@ def _inclusions(
     is_member: bool,
 ) -> Iterator[Inclusion]:
     recorded = [each for each in grants if each.source is Source.INCLUDE]
-    # Only reasons that 0.2 stored have no author. It stored one for each group, of any source.
+    # Grants without an author are taken to be from version 0.2. That version stored only one grant
+    # for each group, so check the grants of other sources if there is no includeGroups grant.
     stored = recorded or grants
     is_from_release = bool(stored) and all(each.author is None for each in stored)
     for name in (each for each in included_groups(owner) if group_key(each) in reach()):
@@ -236,7 +251,8 @@ def _inclusions(
             continue
         elif not is_built_in(name) or view.may_join(owner.namespace, group):
             yield Inclusion(group, name, adds)
-        # The rest is a built-in group that does not allow the namespace of the including one.
+        # In the remaining cases, the included group is built in and does not allow the namespace
+        # of the including LldapGroup. Existing members can be kept, but no members are added.
         elif is_from_release and _keeps_old_members(owner):
             yield Inclusion(group, name, adds=False, is_outdated=True)
         elif (seconds := _new_for_seconds(view, child)) or not view.is_active(child):
@@ -244,7 +260,11 @@ def _inclusions(
 
 
 def _was_includable(view: CacheView, owner: Resource, child: Resource, group: Group) -> bool:
-    """Tell whether only a former object of the built-in group lets `owner` include that group."""
+    """Return whether `owner` may include the built-in group only thanks to a former LldapGroup.
+
+    After a change of LLDAP_VIRTUAL_GROUP_NAMESPACE, the built-in group's new LldapGroup (`child`)
+    allows no other namespace yet. The LldapGroup in the earlier namespace shows what was allowed.
+    """
     return (
         is_blank(child)
         and child.namespace != owner.namespace
@@ -256,19 +276,24 @@ def _was_includable(view: CacheView, owner: Resource, child: Resource, group: Gr
 
 
 def _returns_to_allowed_namespace(view: CacheView, owner: Resource, group: Group) -> bool:
-    """Tell whether a restored object is about to take back a group that `owner` may include."""
+    """Return whether a restored LldapGroup that `owner` may include is about to adopt `group`."""
     competitors = filter(view.is_active, view.cache.by_lldap_name(LLDAP_GROUP, name_of(group)))
     allowed = (each for each in competitors if not each.deleting and allows(owner, each.namespace))
     return _is_returning(view, group, allowed)
 
 
-# --- renamed groups ----------------------------------------------------------------------------
+# --- Renamed groups ----------------------------------------------------------------------------
 
 
 def _renamed_included_group(
     view: CacheView, recorded: Grant, name: str, namesake: Group | None
 ) -> Group | None:
-    """Return the recorded group, if `name` is one that it had or is about to get."""
+    """Return the renamed group that `name` in spec.includeGroups still refers to, or None.
+
+    The recorded grant has the id of the included group. `name` refers to that group if it is the
+    group's former name, or the name that the group is about to get. `namesake` is the group that
+    has `name` in lldap now.
+    """
     group = view.mirror.group(int(recorded.by)) if recorded.by.isdecimal() else None
     if group is None or (namesake is not None and namesake.id == group.id):
         return None
@@ -280,12 +305,16 @@ def _renamed_included_group(
 
 
 def _may_take_name(view: CacheView, namesake: Group, renamed: Group, grant: Grant) -> bool:
-    """Tell whether the namesake is of the namespace that asked, or of the renamed group's.
+    """Return whether the former name of the group `renamed` now refers to the group `namesake`.
 
-    Else anybody could take members out of a renamed group by creating one with its former name.
+    The LldapGroup of `namesake` must be in the namespace of the grant or of the renamed group.
+    Otherwise any tenant could remove members from a renamed group by creating a group with its
+    former name.
     """
     successor, owner = view.owner(namesake), view.owner(renamed)
-    if successor is None:  # Any namespace can leave a group behind by deleting its object.
+    if successor is None:
+        # Any tenant can produce a group without an owner by deleting its own LldapGroup, so such a
+        # group takes over the name only if unmanaged references are allowed.
         return view.is_open_to_all(namesake)
     return successor.namespace in {grant.namespace, owner and owner.namespace}
 
@@ -293,7 +322,11 @@ def _may_take_name(view: CacheView, namesake: Group, renamed: Group, grant: Gran
 def _under_former_names(
     view: CacheView, account: Account, group: Group, known: Collection[str]
 ) -> Iterator[Resource]:
-    """Yield the memberships that have protected the member from exactMembers before a renaming."""
+    """Yield the LldapMemberships that name the group by a former name, and have no grant.
+
+    Such an object only protects its member from exactMembers. After the group is renamed, the
+    object is found by the group's uuid in its status.
+    """
     for each in view.cache.memberships_of_user(account.user.id):
         is_meant = each.recorded.get("groupUuid") == group.uuid and "userId" not in each.recorded
         if is_meant and group_key(group_name_of(each)) not in known and not is_finalized(each):
@@ -301,14 +334,14 @@ def _under_former_names(
 
 
 def _keeps_its_name(view: CacheView, group: Group, grant: Grant) -> bool:
-    """Tell whether the recorded name still means the group, which has been renamed since."""
+    """Return whether the name in the grant still refers to `group` after the group's rename."""
     other = view.mirror.group_by_name(grant.name)
     is_usable = other is not None and view.may_join(grant.namespace, other)
     return not (other and is_usable and _may_take_name(view, other, group, grant))
 
 
 def _names_of_renamed_groups(view: CacheView, account: Account) -> dict[str, int]:
-    """Return the ids of the account's renamed groups, by the names that still mean them."""
+    """Map the former names that still refer to the account's renamed groups to the group ids."""
     found = {}
     for group in view.groups(account.group_ids.intersection(account.record.grants)):
         for each in account.record.grants[group.id]:
@@ -319,16 +352,18 @@ def _names_of_renamed_groups(view: CacheView, account: Account) -> dict[str, int
     return found
 
 
-# --- whose reasons they are --------------------------------------------------------------------
+# --- Which operator is responsible for a grant -------------------------------------------------
 
 
 def _split_by_author(
     view: CacheView, account: Account, group: Group, owner: Resource | None
 ) -> tuple[list[Grant], list[Grant]]:
-    """Return the recorded reasons that this operator answers for, and those of other operators.
+    """Split the account's grants for the group into this operator's and other operators' grants.
 
-    Whoever takes over an account answers for its names and memberships from then on, and whoever
-    takes over a group for its inclusions. Else nobody would ever end those reasons.
+    The operator that owns the account is responsible for all grants from spec.groups and
+    LldapMemberships, even if another operator recorded them. Likewise, the operator that owns the
+    group is responsible for its includeGroups grants. Otherwise no operator would end those grants
+    after a takeover.
     """
     ours: list[Grant] = []
     foreign: list[Grant] = []
@@ -340,7 +375,11 @@ def _split_by_author(
 
 
 def find_author(view: CacheView, account: Account, group: Group, grant: Grant) -> Author | None:
-    """Return who recorded the reason. For an older release's, owner attributes have to tell."""
+    """Return the operator that recorded the grant, or None if that cannot be determined.
+
+    Older releases stored no author. It is then inferred from the LldapMembership's instance, or
+    from the owner attribute of the account or group.
+    """
     if grant.author is not None:
         return grant.author
     ends: list[Entry] = [group] if grant.source is Source.INCLUDE else [account.user, group]
@@ -354,33 +393,38 @@ def find_author(view: CacheView, account: Account, group: Group, grant: Grant) -
     return None
 
 
-# --- reasons that the record lacks -------------------------------------------------------------
+# --- Grants that are missing from the record of grants -----------------------------------------
 
 
 def _implied_grants(
     view: CacheView, account: Account, group: Group, recorded: list[Grant]
 ) -> list[Grant]:
-    """Return what memberships prove where the record is silent.
+    """Return the grants that are missing from the record but that LldapMemberships imply.
 
-    Version 0.1.0 kept no record, later releases kept one reason for each group, and the copy in
-    the user's status omits local memberships.
+    Grants can be missing for three reasons. Version 0.1.0 kept no record of grants. Version 0.2
+    stored only one grant for each group. The copy in the LldapUser's status omits LldapMemberships
+    that are in the same namespace as their group.
     """
     user, owner = account.user, account.owner
     known = {(each.namespace, each.by) for each in recorded}
     is_current = any(each.author for each in recorded)
     wants_name = not is_current and all(each.source is not Source.GROUPS for each in recorded)
-    wants_name &= not has_disabled_address(user)  # A disabled account was given no group.
+    # Infer no spec.groups grant for a locked-out account, because the operator adds it to no group.
+    wants_name &= not has_disabled_address(user)
     edge = Edge.between(user, group)
     proofs = [
         each
         for each in view.cache.memberships_with_edge(user.id, group.id)
         if (wants_name if is_generated(each) else (each.namespace, digest(each.name)) not in known)
         and not is_finalized(each)
-        # The status of a membership that has ended still names the member if something else holds.
+        # A deleted or expired LldapMembership still has the member in its status if another grant
+        # keeps the account in the group. That status must not bring the ended grant back.
         and not (is_current and (each.deleting or has_expired(each, view.now)))
         and view.signed_edge(each) == edge
     ]
-    if wants_name and not account.disabled:  # Its memberships are generated without a grant.
+    # A disabled user gets generated LldapMemberships without joining the groups, so for that user
+    # these objects do not imply a grant.
+    if wants_name and not account.disabled:
         generated = view.memberships(user.id, group.display_name)
         proofs += (each for each in generated if _was_generated(view, account, group, each))
     found: dict[object, Grant] = {}
@@ -406,10 +450,15 @@ def _implied_grants(
 
 
 def _was_generated(view: CacheView, account: Account, group: Group, membership: Resource) -> bool:
-    """Tell whether it was generated for this very user, or by 0.1.0, which set no label."""
+    """Return whether the LldapMembership shows that spec.groups put the account into the group.
+
+    The object must have been generated for the account's current LldapUser, or by version 0.1.0,
+    which set no user label.
+    """
     status = membership.recorded
     if ready_of(status).get("reason") == Reason.DEPENDENCY_NOT_READY and "groupId" not in status:
-        return False  # It was never granted, so somebody has added the member in lldap.
+        # This LldapMembership never took effect, so the member must have been added in lldap.
+        return False
     owner, owner_attr = account.owner, parse_owner(account.user.attributes)
     is_owned = owner is not None and is_owned_by(membership, owner)
     return (

@@ -13,7 +13,7 @@ _LONGEST_LABEL = 63
 
 
 def digest(text: str) -> str:
-    """Return ten characters that stand for a text."""
+    """Return the first ten hexadecimal digits of the text's SHA-256 hash."""
     return hashlib.sha256(text.encode()).hexdigest()[:10]
 
 
@@ -23,18 +23,18 @@ def _with_digest(stem: str, text: str, longest: int) -> str:
 
 
 def generated_name(user: Resource, group: str) -> str:
-    """Return the name of the membership for a name in spec.groups."""
+    """Return the name of the LldapMembership that is generated for `group` in spec.groups."""
     return _with_digest(user.name, pair(str(user.spec["username"]), group), _LONGEST_NAME)
 
 
 def user_label(user: Resource) -> str:
-    """Return the value of the label that names the user."""
+    """Return the label value that links a generated LldapMembership to this LldapUser."""
     fits = len(user.name) <= _LONGEST_LABEL
     return user.name if fits else _with_digest(user.name, user.name, _LONGEST_LABEL)
 
 
 def new_generated(user: Resource, group: str) -> Object:
-    """Return the membership for a name in spec.groups."""
+    """Build the LldapMembership to generate for `group` in the LldapUser's spec.groups."""
     labels = {name: value for name, value in user.labels.items() if name == INSTANCE_LABEL}
     return {
         "apiVersion": API_VERSION,
@@ -51,12 +51,15 @@ def new_generated(user: Resource, group: str) -> Object:
 
 
 def is_generated(membership: Resource) -> bool:
-    """Tell whether the operator generated it. Its name says so, whatever a restore has stripped."""
+    """Return whether the operator generated this LldapMembership for a name in spec.groups.
+
+    A restore may strip the owner reference, so the digest at the end of the name also counts.
+    """
     return bool(user_owners(membership.metadata)) or membership.name.endswith(
         f"-{digest(pair(user_id_of(membership), group_name_of(membership)))}"
     )
 
 
 def is_owned_by(membership: Resource, user: Resource) -> bool:
-    """Tell whether its owner reference names this very object."""
+    """Return whether an owner reference of the LldapMembership has this LldapUser's uid."""
     return any(owner["uid"] == user.uid for owner in user_owners(membership.metadata))

@@ -1,8 +1,9 @@
-"""Reads and formats the record of grants, which is the attribute kubernetes-grants of an account.
+"""Parses and formats the record of grants, which is the account's attribute kubernetes-grants.
 
-The attribute has one value for each reason, with the fields of `Grant` in their order. Values that
-begin with `author` say which operator wrote which reasons, and `revision` counts revocations. A
-value that is not understood is kept and means nothing. docs/adr/0004-grants.md has the format.
+A grant is one cause for which the account is in a group. The attribute has one value for each
+grant, with the fields of `Grant` in their order. Values that begin with `author` say which operator
+recorded which grants. The value `revision` is a counter that reveals a restored database. Unknown
+values are kept and ignored. docs/adr/0004-grants.md describes the format.
 """
 
 import enum
@@ -18,21 +19,27 @@ from controller.api.names import GRANTS_ATTRIBUTE
 from lldap import AttributeSchema, AttributeType, Group, User
 
 GRANTS_SHAPE: Final = AttributeSchema(GRANTS_ATTRIBUTE, AttributeType.STRING, is_list=True)
-LOGOUT_DUE: Final = "logout"  # This is `by` of a session note that nobody has acted on yet.
-ENDED: Final = "ended"  # This is `owner_uid` of a reason that must not outlast its object.
+LOGOUT_DUE: Final = "logout"
+"""The `by` of a SESSION value for which the operator has not yet tried to end the sessions."""
+ENDED: Final = "ended"
+"""The `owner_uid` of a grant that must end, not be retained, once its object is gone."""
 
 
 class Source(enum.StrEnum):
-    """Says what asked for a grant."""
+    """The kind of field or object that asked for a membership."""
 
     GROUPS = "groups"
     MEMBERSHIP = "membership"
     INCLUDE = "include"
-    SESSION = "session"  # Nothing asks any more, but a token may still have the group's rights.
+    SESSION = "session"
+    """Not a grant, but a note that the account has left a built-in group.
+
+    A login token that was issued before may still carry the group's privileges.
+    """
 
 
 class Author(NamedTuple):
-    """Names the operator that recorded a reason."""
+    """The cluster and instance name of the operator that recorded a grant."""
 
     cluster: str
     instance: str
@@ -40,34 +47,44 @@ class Author(NamedTuple):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Grant:
-    """Records one reason for which an account is in a group."""
+    """One recorded cause for which an account is in a group."""
 
     source: Source
     group_id: int
     group_uuid: str
     given: bool = False
-    """The operator added the member. Otherwise the account was in the group before."""
+    """True if the operator added the member, false if the account was already in the group."""
     shared: bool = False
-    """The group belonged to another namespace when the reason was recorded."""
+    """Whether the LldapGroup was in a namespace other than `namespace` when this was recorded."""
     namespace: str = ""
-    """The namespace of the object that asked."""
+    """The namespace of the object that asked for the membership."""
     by: str = ""
-    """A digest of the LldapMembership's name, or the id of the included group."""
+    """The digest of the LldapMembership's name, or the id of the included group.
+
+    It is empty for a name in spec.groups, and after an LldapMembership was deleted with Retain.
+    """
     owner_uid: str = ""
-    """The uid of the LldapUser when an LldapMembership asked. It is empty with Retain."""
+    """The uid that the account's LldapUser had when an LldapMembership's grant was recorded.
+
+    It is empty if that LldapMembership has deletionPolicy Retain. It can also be `ENDED`.
+    """
     name: str = ""
-    """The group's name as it was written. It still means the group after a renaming."""
+    """The group's name as the spec wrote it. This name keeps working after the group is renamed."""
     author: Author | None = None
-    """It is None for a reason that an older release recorded."""
+    """The operator that recorded the grant.
+
+    It is None if an older release recorded the grant, and can be None if the grant was recovered
+    from an object's status.
+    """
 
     @property
     def key(self) -> tuple[Source, int, str, str]:
-        """Tell this reason from the other reasons of its author."""
+        """The values that distinguish this grant from the other grants of the same author."""
         return self.source, self.group_id, self.namespace, self.by
 
     @property
     def has_membership(self) -> bool:
-        """Tell whether the reason belongs to an LldapMembership, and was not retained."""
+        """Whether this is the grant of an LldapMembership that was not deleted with Retain."""
         return self.source is Source.MEMBERSHIP and bool(self.by)
 
     def __str__(self) -> str:
@@ -79,31 +96,34 @@ class Grant:
 
 @dataclass(frozen=True, slots=True)
 class GrantRecord:
-    """Holds all that is recorded for one account. Both mappings are by the id of the group."""
+    """An account's parsed attribute kubernetes-grants. Both mappings are keyed by group id."""
 
     grants: Mapping[int, tuple[Grant, ...]] = field(default_factory=dict)
     sessions: Mapping[int, Grant] = field(default_factory=dict)
-    """Notes on built-in groups that the account has left without a logout."""
+    """Notes on the built-in groups that the account has left without its sessions being ended."""
     revision: int = 0
-    """It grows when a membership's reason is erased, so an older copy has a lower one."""
+    """A counter that grows when the grant of an LldapMembership is erased.
+
+    A lower number than the operator has seen before shows that lldap's database was restored.
+    """
 
     def grants_for(self, group: Group) -> tuple[Grant, ...]:
-        """Return the reasons for this very group. lldap may give its id to a later group."""
+        """Return the grants for the group, matched by uuid too because lldap may reuse an id."""
         found = self.grants.get(group.id)
         return tuple(each for each in found if each.group_uuid == group.uuid) if found else ()
 
     def all_grants(self) -> Iterator[Grant]:
-        """Yield the reasons for all groups."""
+        """Yield the account's grants for all groups."""
         for grants in self.grants.values():
             yield from grants
 
     @property
     def group_ids(self) -> set[int]:
-        """Return the ids of the groups for which there is a reason or a session note."""
+        """The ids of the groups for which the record has a grant or a note on open sessions."""
         return {*self.grants, *self.sessions}
 
     def without(self, group_ids: set[int]) -> Self:
-        """Return a copy that says nothing about these groups."""
+        """Return a copy without the grants and session notes for these groups."""
         return replace(
             self,
             grants={key: each for key, each in self.grants.items() if key not in group_ids},
@@ -111,7 +131,10 @@ class GrantRecord:
         )
 
     def is_equivalent(self, other: "GrantRecord") -> bool:
-        """Compare without regard to order, which two operators need not agree on."""
+        """Return whether both records are equal apart from the order of their grants.
+
+        The order is ignored because two operators may write the same grants in different orders.
+        """
         return (self.revision, self.sessions) == (other.revision, other.sessions) and (
             self.grants == other.grants or set(self.all_grants()) == set(other.all_grants())
         )
@@ -128,7 +151,7 @@ _REVISION: Final = re.compile("revision ([0-9]{1,18})")
 
 @functools.lru_cache(maxsize=4096)
 def parse_grant(text: str) -> Grant | None:
-    """Read one value of the attribute. Return None if it is no reason or session note."""
+    """Parse one value of kubernetes-grants. Return None if it is no grant or session note."""
     found = _GRANT.fullmatch(text)
     if found is None:
         return None
@@ -148,13 +171,17 @@ def parse_grant(text: str) -> Grant | None:
 
 
 def parse_grants(values: Iterable[str]) -> dict[int, Grant]:
-    """Return the main reason for each group by its id. It is an inclusion only if nothing else."""
+    """Return the last grant in `values` for each group, keyed by group id.
+
+    `format_record` sorts the values so that this is an includeGroups grant only if the group has no
+    other grant.
+    """
     return {grant.group_id: grant for grant in map(parse_grant, values) if grant is not None}
 
 
 @functools.lru_cache(maxsize=1024)
 def parse_record(values: tuple[str, ...]) -> GrantRecord:
-    """Read all values of the attribute."""
+    """Parse all values of the attribute kubernetes-grants."""
     authors, revision = defaultdict(list), 0
     for text in values:
         if found := _AUTHOR.fullmatch(text):
@@ -174,12 +201,12 @@ def parse_record(values: tuple[str, ...]) -> GrantRecord:
 
 
 def stored_values(user: User) -> tuple[str, ...]:
-    """Return the attribute as the account has it."""
+    """Return the unparsed values of the account's attribute kubernetes-grants."""
     return user.attributes.get(GRANTS_ATTRIBUTE, ())
 
 
 def format_record(record: GrantRecord, stored: Iterable[str] = ()) -> tuple[str, ...]:
-    """Return the values of the attribute, with those of `stored` that are not understood."""
+    """Format the record as values of kubernetes-grants, keeping unknown values from `stored`."""
     grants = sorted(record.all_grants(), key=_position)
     references = defaultdict(list)
     for each in grants:
@@ -195,7 +222,10 @@ def format_record(record: GrantRecord, stored: Iterable[str] = ()) -> tuple[str,
 
 
 def _position(grant: Grant) -> tuple[int, bool, bool, bool]:
-    """Sort the main reason of a group last, because older releases read only that value."""
+    """Return a sort key that puts the grant that version 0.2 would have recorded last.
+
+    Version 0.2 reads only the last grant of each group, so this order makes a rollback work.
+    """
     is_direct, is_named = grant.source is not Source.INCLUDE, grant.source is Source.GROUPS
     return grant.group_id, grant.has_membership, is_named, is_direct
 

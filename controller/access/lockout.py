@@ -1,4 +1,4 @@
-"""Compares the accounts that must be locked out with what lldap shows of them."""
+"""Finds the accounts that must be locked out, and checks whether lldap shows them locked out."""
 
 from collections.abc import Iterator
 
@@ -16,12 +16,16 @@ from lldap import User
 
 
 def is_locked_out(user: User) -> bool:
-    """Tell whether neither a password nor "Forgot password" opens the account."""
+    """Return whether the account can be entered neither by password nor by "Forgot password"."""
     return has_disabled_address(user) and is_password_revoked(user)
 
 
 def seems_locked_out(user: User) -> bool:
-    """Tell whether a report shows the account as locked out. Before 0.3.0 that left no record."""
+    """Return whether reports should show the account as locked out.
+
+    Releases before 0.3.0 wrote no password record for a lock-out, so a disabled e-mail address is
+    enough for an account without that record.
+    """
     return is_locked_out(user) or (has_disabled_address(user) and read_record(user) is None)
 
 
@@ -35,7 +39,11 @@ def accounts_to_lock_out(view: CacheView) -> Iterator[User]:
 
 
 def count_pending_lock_outs(view: CacheView) -> int:
-    """Count the accounts that must be locked out and are not, also in an outage or a pause."""
+    """Count the accounts that must be locked out but can still log in or are still in a group.
+
+    Paused LldapUsers are counted too. If lldap has not been read yet, as in an outage, the count
+    relies on the status of the LldapUsers alone.
+    """
     mirror = view.mirror
 
     def is_open(user: User | None) -> bool:

@@ -1,4 +1,4 @@
-"""The graph of spec.includeGroups, by names as lldap compares them."""
+"""Walks the graph that spec.includeGroups forms, to find cycles and nesting that is too deep."""
 
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
@@ -8,17 +8,18 @@ from controller.api.group import MAX_INCLUDE_DEPTH
 
 @dataclass(frozen=True, slots=True)
 class Nesting:
-    """What lies below one group."""
+    """The normalised names of the groups that one group includes, directly or through others."""
 
     groups: tuple[str, ...]
-    """Those whose members count."""
+    """The included groups within MAX_INCLUDE_DEPTH levels, whose members join the top group."""
     too_deep: tuple[str, ...]
+    """The included groups more than MAX_INCLUDE_DEPTH levels down, whose members are not added."""
     cycle: tuple[str, ...]
-    """The shortest way from the group back to itself; empty if there is none."""
+    """The shortest chain of inclusions from the top group back to itself, or empty if none."""
 
 
 def nesting_below(top: str, includes: Callable[[str], Iterable[str]]) -> Nesting:
-    """Walk down from `top`; each group is visited once."""
+    """Find the groups that `top` includes, breadth first, visiting each group once."""
     depths, parents = {top: 0}, dict[str, str]()
     queue = [top]
     for name in queue:

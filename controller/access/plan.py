@@ -1,4 +1,4 @@
-"""Turns the decisions for one account into what has to change in lldap."""
+"""Turns the membership decisions for one account into the changes to make in lldap."""
 
 from collections.abc import Collection
 from dataclasses import dataclass, replace
@@ -22,34 +22,38 @@ from lldap import Group, User
 
 @dataclass(frozen=True, slots=True)
 class AccessPlan:
-    """Holds what differs between the decisions for an account and lldap."""
+    """The groups that one account has to leave and join, and its new record of grants."""
 
     account: Account
     facts: AccountFacts
     decisions: list[Decision]
     leave: list[Decision]
-    """This includes groups of which only the record is left, for sessions may have to end."""
+    """The decisions for the groups that the account has to leave.
+
+    This includes groups that the account has already left but that are still in its record of
+    grants, because its sessions may still have to be ended.
+    """
     join: list[Decision]
-    """Direct memberships come first."""
+    """The decisions for the groups to join, with memberships through includeGroups last."""
     record: GrantRecord
-    """This is the record as it must be before anything is joined."""
+    """The record of grants that must be written to lldap before the account joins any group."""
 
     @property
     def changes_record(self) -> bool:
-        """Tell whether the attribute has to be written."""
+        """Whether the planned record of grants differs from the account's attribute in lldap."""
         return not self.record.is_equivalent(parse_record(stored_values(self.account.user)))
 
     @property
     def joined_groups(self) -> set[str]:
-        """Return the names of the groups that the account is in because an object asks for it."""
+        """The normalised names of the groups that the account is in and that an object asks for."""
         groups = (each.group for each in self.decisions if each.is_declared)
         return {name_of(group) for group in groups if group.id in self.account.group_ids}
 
     @property
     def missing(self) -> dict[str, Cause]:
-        """Return the names in spec.groups that the account is not in, with what holds it back.
+        """The names in spec.groups that the account has not joined, each with the cause.
 
-        The cause is NONE if the name means no group that the account may join.
+        The cause is NONE if the name refers to no group that the account may join.
         """
         joined = self.joined_groups
         causes = {name_of(each.group): self.holding_back(each) for each in self.decisions}
@@ -58,7 +62,7 @@ class AccessPlan:
 
     @property
     def extra(self) -> dict[str, Cause]:
-        """Return the groups that the account should have left and is still in, with the cause."""
+        """The names of the groups that the account should have left but is in, with the cause."""
         return {
             each.group.display_name: each.cause
             for each in self.decisions
@@ -67,7 +71,7 @@ class AccessPlan:
         }
 
     def holding_back(self, decision: Decision) -> Cause:
-        """Return what keeps the account from joining the group of one of its decisions."""
+        """Return the cause that keeps the account out of the decision's group, or `Cause.NONE`."""
         if name_of(decision.group) not in self.facts.groups[decision.group.id].names:
             return Cause.FORMER_NAME
         is_asked = any(each.state is GrantState.ACTIVE for each in decision.evaluations)
@@ -75,7 +79,11 @@ class AccessPlan:
         return decision.cause if is_held or decision.cause is Cause.UNADMITTED else Cause.NONE
 
     def stays_once_unblocked(self, decision: Decision) -> bool:
-        """Tell whether the account would stay in the group if it could join other groups."""
+        """Return whether the account would stay in the group if it were free to join other groups.
+
+        For example, the group includes another group that the account will join as soon as its
+        password has been replaced.
+        """
         if self.facts.joining_blocked is None or decision.group.id not in self.account.group_ids:
             return False
         facts = replace(self.facts, joining_blocked=None)
@@ -83,7 +91,11 @@ class AccessPlan:
 
     @property
     def joins_without_owner(self) -> list[Decision]:
-        """Return the including groups that wait only for the LldapUser, which is about to go."""
+        """The decisions for the groups that the account will join once its LldapUser is gone.
+
+        An LldapUser can keep its account out of groups that include it, for example while the
+        password has not been replaced. The dry run of a deletion reports these joins.
+        """
         if self.facts.joining_blocked is None and not self.facts.is_protected:
             return []
         facts = self.facts.after_leaving([each.group.id for each in self.leave]).without_owner()
@@ -96,7 +108,7 @@ class AccessPlan:
 
 
 def decide_one(view: CacheView, account: Account, group: Group) -> Decision:
-    """Decide a single group for the account."""
+    """Gather the facts and decide whether the account belongs in this one group."""
     facts = gather_facts(view, account, [group])
     return decide(facts, facts.groups[group.id])
 
@@ -108,9 +120,11 @@ def plan_access(
     *,
     overdue: Group | None = None,
 ) -> AccessPlan:
-    """Plan for `groups` and those that include them, or for all that concern the account.
+    """Plan the account's membership changes for `groups` and for the groups that include them.
 
-    `overdue` is a group whose object named the account for removal a minute ago.
+    If `groups` is None, plan for every group that the account is in, has in its record of grants,
+    or names in spec.groups. `overdue` is a group whose LldapGroup announced the removal of this
+    account at least a minute ago.
     """
     account = view.account(user)
     scope = _with_including_groups(
@@ -143,19 +157,23 @@ def plan_access(
 
 
 def open_sessions(view: CacheView, account: Account) -> list[Decision]:
-    """Return the built-in groups that the account has left without a logout."""
+    """Return a LEAVE decision for each built-in group that the account left without a logout."""
     noted = account.record.sessions.keys() - account.group_ids
     return [Decision(group, Verdict.LEAVE) for group in view.groups(noted)]
 
 
 def lost_groups(view: CacheView, user: User) -> list[str]:
-    """Return the groups of the account that no manifest would bring back once it has left them."""
+    """Return the groups that the account would not get back after being disabled and enabled.
+
+    No manifest asks for these memberships. Typically they were added in lldap's web UI.
+    """
     account = view.account(user)
     groups = view.groups(account.group_ids)
     unrecorded = (group.id for group in groups if not account.record.grants_for(group))
     kept = frozenset(unrecorded if is_protected(view, account) else ())
     facts = gather_facts(view, replace(account, disabled=False, group_ids=kept), groups)
-    facts = replace(facts, joining_blocked=None)  # That wait ends when the account is enabled.
+    # Ignore the wait for a new password, because that wait ends when the account is enabled.
+    facts = replace(facts, joining_blocked=None)
     decisions = (decide(facts, facts.groups[group.id]) for group in groups if group.id not in kept)
     return [
         e.group.display_name for e in decisions if e.verdict not in {Verdict.JOIN, Verdict.KEEP}
@@ -163,23 +181,32 @@ def lost_groups(view: CacheView, user: User) -> list[str]:
 
 
 def _is_left_over(account: Account, decision: Decision) -> bool:
-    """Tell whether what is recorded for a group that the account is not in is a revocation's."""
+    """Return whether a removal from a group that the account is no longer in must be finished.
+
+    Finishing the removal ends the account's sessions if necessary, and erases the group from the
+    record of grants.
+    """
     group = decision.group
     if not account.record.grants_for(group):
         note = account.record.sessions.get(group.id)
         return note is not None and (note.by, note.group_uuid) == (LOGOUT_DUE, group.uuid)
     if not decision.grants and gives_privileges(group):
-        return True  # Only a revocation may erase it, because sessions may still be open.
-    # Memory and status may still have the last grant when the operator itself has erased it.
+        # The last grant for a built-in group must be erased by a full removal, because the
+        # account's open sessions may still have the group's privileges.
+        return True
+    # If the attribute is empty, the grant came from the backup copy in memory or in the status.
+    # That copy can still list a grant that the operator has already erased in lldap.
     return decision.verdict is not Verdict.JOIN and not stored_values(account.user)
 
 
 def _due(
     view: CacheView, account: Account, decision: Decision, joined: list[Decision]
 ) -> Decision | None:
-    """Return the decision as this pass carries it out, or None if another pass has to.
+    """Return the decision to join if this reconcile is responsible for the join, otherwise None.
 
-    Any pass revokes. But a pass grants only what its own object asks for, and what follows.
+    Any reconcile may remove a member. But a reconcile adds only the memberships that its own object
+    asks for, and those that follow through includeGroups from the account's groups. The returned
+    decision names the grant for which this reconcile adds the member.
     """
     for each in decision.evaluations:
         if each.state is not GrantState.ACTIVE:
@@ -211,6 +238,7 @@ def _with_including_groups(
     above = view.cache.groups_above(map(name_of, groups))
     including = filter(None, (view.mirror.group_by_name(lldap_name_of(each)) for each in above))
     granted = (r.group_id for r in account.record.all_grants() if r.source is Source.INCLUDE)
-    # A dry run passes a group with the name that it is going to have, so the caller's version wins.
+    # `groups` is repeated at the end so that the caller's version of a group replaces the cached
+    # version. A dry run passes a group with the name that the group is going to have.
     found = (*groups, *including, *view.groups(granted), *groups)
     return {each.id: each for each in found}.values()

@@ -1,4 +1,4 @@
-"""Finds the accounts and groups that give access which a namespace could not give itself."""
+"""Keeps a namespace from gaining access by adopting or changing a privileged account or group."""
 
 from controller.access.cacheview import Account, CacheView
 from controller.access.generated import digest
@@ -14,12 +14,15 @@ from lldap.names import BUILT_IN_GROUPS
 
 
 def gives_privileges(group: Group) -> bool:
-    """Tell whether it is one of lldap's built-in groups, also the read-only one."""
+    """Return whether the group is one of lldap's built-in groups, including the read-only group."""
     return name_of(group) in BUILT_IN_GROUPS
 
 
 def privilege_gained(view: CacheView, namespace: str, entry: Entry) -> str:
-    """Say in words why adopting the entry would hand out access, or return an empty text."""
+    """Describe the access that `namespace` would gain by adopting the account or group.
+
+    The result is a phrase for a message, such as "has members". It is empty if there is no gain.
+    """
     if isinstance(entry, Group):
         if is_reserved(entry.display_name):
             return "has a name that is reserved for privileged groups"
@@ -28,7 +31,8 @@ def privilege_gained(view: CacheView, namespace: str, entry: Entry) -> str:
     for group in view.groups(account.group_ids):
         grants = account.record.grants_for(group)
         if grants and all(each.source is Source.INCLUDE for each in grants):
-            continue  # The included group is among the others.
+            # The account is in this group only through an included group, which this loop checks.
+            continue
         if _was_granted(account, group, namespace) and _is_open(view, namespace, group):
             continue
         if is_reserved(group.display_name):
@@ -39,18 +43,23 @@ def privilege_gained(view: CacheView, namespace: str, entry: Entry) -> str:
 
 
 def may_write(view: CacheView, namespace: str, entry: Entry) -> bool:
-    """Tell whether an object there may change the entry, which has no rights from elsewhere."""
+    """Return whether objects in `namespace` may change the entry. See `protecting_groups`."""
     return not protecting_groups(view, namespace, entry)
 
 
 def is_protected(view: CacheView, account: Account) -> bool:
-    """Tell whether the account has an LldapUser that may not change it."""
+    """Return whether a built-in group keeps the account's own LldapUser from changing it."""
     owner = account.owner
     return owner is not None and not may_write(view, owner.namespace, account.user)
 
 
 def protecting_groups(view: CacheView, namespace: str, entry: Entry) -> list[str]:
-    """Return the built-in groups that keep objects of the namespace from changing the account."""
+    """Return the built-in groups that keep objects in `namespace` from changing the account.
+
+    These are the account's built-in groups that the namespace has no permission to grant. Otherwise
+    a tenant could, for example, set the password of an account that was made an admin in lldap's
+    web UI.
+    """
     if isinstance(entry, Group) or view.settings.may_write_privileged(namespace):
         return []
     return [
@@ -63,7 +72,7 @@ def protecting_groups(view: CacheView, namespace: str, entry: Entry) -> list[str
 
 
 def raise_if_protected(view: CacheView, namespace: str, entry: Entry) -> None:
-    """Raise ProtectedAccount unless an object there may change it."""
+    """Raise a ProtectedAccount failure unless objects in `namespace` may change the entry."""
     if groups := protecting_groups(view, namespace, entry):
         owner = view.ownership.owner(entry)
         is_owned = owner is not None and view.ownership.is_named_as_owner(owner, entry)
@@ -79,14 +88,14 @@ def raise_if_protected(view: CacheView, namespace: str, entry: Entry) -> None:
 
 
 def owner_state_of(view: CacheView, entry: Entry) -> OwnerState:
-    """Return who has the entry, by the operator's caches."""
+    """Classify who manages the account or group, using only the operator's caches."""
     is_owned = view.owner(entry) is not None
     is_named = bool(view.cache.by_lldap_name(kind_of(entry), name_of(entry)))
     return owner_state(entry, view.settings, is_owned=is_owned, is_named=is_named)
 
 
 def count_undeclared_privileged(view: CacheView) -> int:
-    """Count the members of built-in groups that have no object, except the operator's account."""
+    """Count the members of built-in groups that no LldapUser manages, except the operator."""
     mirror = view.mirror
     groups = filter(None, map(mirror.group_by_name, BUILT_IN_GROUPS))
     members = {user for each in groups for user in mirror.members(each.id)}
@@ -96,7 +105,7 @@ def count_undeclared_privileged(view: CacheView) -> int:
 
 
 def raise_if_own_account(view: CacheView, user_id: str) -> None:
-    """No object may manage the operator's own account."""
+    """Raise a ProtectedAccount failure for the operator's own account, which no object manages."""
     if user_id == view.settings.own_user:
         raise fail(
             Reason.PROTECTED_ACCOUNT,
@@ -119,7 +128,10 @@ def _was_granted(account: Account, group: Group, namespace: str) -> bool:
 
 
 def _was_shared(view: CacheView, user: User, group: Group, namespace: str) -> bool:
-    """Tell whether this operator let the namespace put the account into the built-in group."""
+    """Return whether this operator added the account to the built-in group for `namespace`.
+
+    Only a grant that was recorded while the group's LldapGroup was in another namespace counts.
+    """
     return any(
         each.shared and each.namespace == namespace and view.is_own(each.author or view.author)
         for each in _direct_grants(view.account(user), group)
@@ -135,7 +147,8 @@ def _is_foreign(view: CacheView, namespace: str, account: Account, group: Group)
             owner_attr.cluster == settings.cluster or owner_attr.cluster in settings.dead_clusters
         )
         return not here or owner_attr.namespace != namespace
-    # The group has no object. Only a membership that still exists speaks for its namespace.
+    # No LldapGroup owns the group. It counts as another namespace's group only if an
+    # LldapMembership that added the account to the group still exists.
     asked = {(each.namespace, each.by) for each in _direct_grants(account, group)}
     memberships = view.cache.memberships_of_user(account.user.id)
     return any((each.namespace, digest(each.name)) in asked for each in memberships)

@@ -1,4 +1,4 @@
-"""Finds the included groups that can matter for one account, without a look at the others."""
+"""Finds the included groups that can affect one account, so that all others can be skipped."""
 
 from collections.abc import Iterator
 
@@ -11,10 +11,11 @@ from lldap.names import group_key
 
 
 def names_in_reach(view: CacheView, account: Account) -> set[str]:
-    """Return all names of the groups that have to do with the account, and of those above them.
+    """Return the names of the groups related to the account, and of the groups that include them.
 
-    Any other group neither has the account nor asks for it, so including it says nothing about the
-    account. A name too many only costs time.
+    A group is related if the account is in it, has a grant for it, or an object asks for that
+    membership. Including any other group cannot affect the account. The result may have extra
+    names, which only cost time.
     """
     found: set[str] = set()
     waiting = list(_own_names(view, account))
@@ -31,12 +32,13 @@ def _own_names(view: CacheView, account: Account) -> Iterator[str]:
     yield from (group_key(each.name) for each in account.record.all_grants())
     for each in view.cache.memberships_of_user(account.user.id):
         yield group_key(group_name_of(each))
-    if isinstance(view.subject_entry, Group):  # The cache may not have its present spec.
+    # Always add the group being reconciled, because the informer cache may have an older spec.
+    if isinstance(view.subject_entry, Group):
         yield name_of(view.subject_entry)
 
 
 def _related_names(view: CacheView, name: str) -> Iterator[str]:
-    """Yield the names of the including groups, and both names of a group that is being renamed."""
+    """Yield the names of the groups that include `name`, and its other name during a rename."""
     group, cache = view.mirror.group_by_name(name), view.cache
     if group is not None and (owner := view.owner(group)):
         yield lldap_name_of(owner)

@@ -19,25 +19,31 @@ from lldap import Mirror, User
 
 
 class GrantRecords:
-    """Reads the record of an account, and keeps two copies of it. It is thread-safe.
+    """Reads the record of grants of each account, and keeps two backup copies. It is thread-safe.
 
-    One copy is in memory, and a signed one is in the status of the LldapUser. They replace an
-    attribute that a person has removed, which lldap allows. They also show that lldap's database
-    was restored, because the attribute then has a lower revision than they have.
+    One copy is in memory, and a signed copy is in the status of the LldapUser. lldap lets people
+    remove the attribute from their own account, and a copy is then used in its place. The copies
+    also reveal that lldap's database was restored, because the attribute then has a lower revision
+    than a copy.
     """
 
     def __init__(self, signer: Signer, instance: str) -> None:
         self._signer = signer
         self._instance = instance
-        self._last_seen: dict[str, tuple[str, ...]] = {}  # The key is the account's uuid.
-        self._lock = threading.Lock()  # It guards the next two, and replacing a copy.
-        self._holders: dict[int, set[str]] = {}  # These are user ids, by the id of the group.
-        self._generation = 0  # This is the generation of the cache that they are from.
+        # This is the in-memory copy of each record of grants, keyed by the account's uuid.
+        self._last_seen: dict[str, tuple[str, ...]] = {}
+        # The lock guards `_holders` and `_generation`, and is held to replace a `_last_seen` value.
+        self._lock = threading.Lock()
+        # This maps a group's id to the ids of the accounts that may have a grant for the group.
+        self._holders: dict[int, set[str]] = {}
+        # This is the `Mirror.generation` at which `_holders` was last rebuilt.
+        self._generation = 0
 
     def read(self, user: User, owner: Resource | None) -> GrantRecord:
-        """Return the record of the account."""
+        """Return the account's record of grants, from a backup copy if the attribute is missing."""
         values = stored_values(user)
-        # The copy is not replaced here: a reader without the account's lock may be behind.
+        # Do not replace an existing in-memory copy here, because a caller that does not hold the
+        # account's lock may have passed an outdated `user`.
         seen = self._last_seen.setdefault(user.uuid, values) if values else None
         if not values:
             seen = self._last_seen.get(user.uuid)
@@ -49,15 +55,21 @@ class GrantRecords:
         return _distrust(record, latest) if latest > record.revision else record
 
     def remember(self, user: User) -> None:
-        """Note that the operator has written the attribute as `user` has it."""
+        """Update the in-memory copy after the operator wrote the account's record of grants."""
         with self._lock:
             self._last_seen[user.uuid] = stored_values(user)
             self._index_locked(user)
 
     def follow(self, mirror: Mirror, user_id: str) -> None:
-        """Copy a record that another operator or an older database has brought, if it is valid."""
+        """Update the in-memory copy if the record of grants was changed in lldap by others.
+
+        Another operator or a restored database can change the record. A record with a lower
+        revision than the copy is ignored.
+        """
         if self._has_newer_record(mirror.user(user_id)):
-            with self._lock:  # A write that the cache does not show yet is remembered after this.
+            # Read the lldap cache again under the lock. If the cache does not show a concurrent
+            # write yet, that writer calls `remember` afterwards, so its newer record is kept.
+            with self._lock:
                 if (user := mirror.user(user_id)) and self._has_newer_record(user):
                     self._last_seen[user.uuid] = stored_values(user)
 
@@ -68,11 +80,15 @@ class GrantRecords:
         return seen != values and parse_record(seen).revision <= parse_record(values).revision
 
     def forget(self, user: User) -> None:
-        """Drop the copy of an account that is deleted."""
+        """Drop the in-memory copy of a deleted account's record of grants."""
         self._last_seen.pop(user.uuid, None)
 
     def holders(self, mirror: Mirror, group_id: int) -> set[str]:
-        """Return who may have a reason for the group. After a failure that need be no member."""
+        """Return the ids of the accounts that may have a recorded grant for the group.
+
+        Such an account need not be a member, for example if adding it failed after the grant was
+        written.
+        """
         with self._lock:
             if self._generation != mirror.generation:
                 self._generation, self._holders = mirror.generation, {}
@@ -89,7 +105,11 @@ class GrantRecords:
             self._holders.setdefault(group_id, set()).add(user.id)
 
     def copy_to_status(self, user: User, owner: Resource) -> None:
-        """Write the signed copy. It omits local LldapMemberships, whose own status says as much."""
+        """Write a signed copy of the account's record of grants to the LldapUser's status.
+
+        The copy omits LldapMemberships that are in the same namespace as their group, because their
+        own status has the same information.
+        """
         record = self.read(user, owner)
         grants = {
             group_id: tuple(
@@ -118,7 +138,10 @@ class GrantRecords:
 
 
 def next_revision(before: GrantRecord, after: GrantRecord) -> int:
-    """Return the revision to write. It grows when a membership's reason is erased or replaced."""
+    """Return the revision number for the new record of grants `after`.
+
+    The number grows by one if the grant of an LldapMembership was erased or replaced.
+    """
     kept = {(each.key, each.author) for each in after.all_grants()}
     erased = any(
         each.has_membership and (each.key, each.author) not in kept for each in before.all_grants()
@@ -127,7 +150,11 @@ def next_revision(before: GrantRecord, after: GrantRecord) -> int:
 
 
 def _distrust(record: GrantRecord, revision: int) -> GrantRecord:
-    """In an older copy, a missing LldapMembership may have been revoked since the backup."""
+    """Mark the LldapMembership grants in a restored, older record to end if the object is missing.
+
+    A missing LldapMembership may have been deleted since the backup, so its member must not be
+    treated as retained.
+    """
     grants = {
         group_id: tuple(replace(r, owner_uid=ENDED) if r.has_membership else r for r in grants)
         for group_id, grants in record.grants.items()
@@ -136,7 +163,7 @@ def _distrust(record: GrantRecord, revision: int) -> GrantRecord:
 
 
 def _revision_in_status(owner: Resource) -> int:
-    """Read the revision without checking the signature. It is the last value."""
+    """Return the revision in the last value of status.grants, without verifying the signature."""
     return parse_record(tuple((owner.recorded.get("grants") or ())[-1:])).revision
 
 

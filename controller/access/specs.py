@@ -1,6 +1,7 @@
-"""Reads what a single object says about access.
+"""Reads the fields of a single object that decide group membership.
 
-Specs are read leniently: a mistake in another field must not hold up a revocation.
+Specs are not validated here, because a mistake in an unrelated field must not delay the removal of
+a member.
 """
 
 import hashlib
@@ -27,18 +28,21 @@ KEPT_AT_GENERATION = "keptAtGeneration"
 
 
 def named_groups(user: Resource) -> dict[str, str]:
-    """Return each name in spec.groups as it is written, by the name as lldap compares it."""
+    """Return the names in spec.groups as they are written, keyed by their normalised form."""
     return {group_key(name): name for name in names_in(user.spec, "groups")}
 
 
 def included_groups(group: Resource) -> list[str]:
-    """Return spec.includeGroups. A built-in group has none: its members are named one by one."""
+    """Return the names in spec.includeGroups, or no names for a built-in or reserved group.
+
+    The members of such a privileged group have to be named individually.
+    """
     names = names_in(group.spec, "includeGroups")
     return [] if names and is_reserved(lldap_name_of(group)) else names
 
 
 def allows(group: Resource, namespace: str) -> bool:
-    """Tell whether the group is open to the users and groups of the namespace."""
+    """Return whether the LldapGroup accepts users and included groups from `namespace`."""
     if namespace == group.namespace:
         return True
     listed = names_in(group.spec, ALLOWED_NAMESPACES)
@@ -48,47 +52,53 @@ def allows(group: Resource, namespace: str) -> bool:
 
 
 def is_blank(group: Resource) -> bool:
-    """Tell whether nobody has said yet which namespaces the object of a built-in group allows."""
+    """Return whether the LldapGroup has no allowedNamespaces and its spec was never edited.
+
+    This is the state in which the operator creates the LldapGroup of a built-in group.
+    """
     return group.generation == 1 and ALLOWED_NAMESPACES not in group.spec
 
 
 def is_exact(group: Resource) -> bool:
-    """Tell whether the group has no members but declared ones."""
+    """Return whether the LldapGroup sets exactMembers, which removes undeclared members."""
     return group.spec.get(EXACT_MEMBERS) is True
 
 
 def says_retain(resource: Resource) -> bool:
-    """Tell whether the spec has deletionPolicy: Retain written out."""
+    """Return whether the spec explicitly sets deletionPolicy to Retain."""
     return resource.spec.get("deletionPolicy") == DeletionPolicy.RETAIN
 
 
 def exempts(membership: Resource, owner: Resource, group: Group) -> bool:
-    """Tell whether a written, unexpired membership protects its user from exactMembers."""
+    """Return whether the LldapMembership protects its user from the group's exactMembers.
+
+    The caller must check that the LldapMembership is not generated and has not expired.
+    """
     return would_exempt(membership, owner, group) and not in_dry_run(membership)
 
 
 def would_exempt(membership: Resource, owner: Resource, group: Group) -> bool:
-    """Tell whether the membership would protect its user from exactMembers, dry-run aside."""
+    """Return whether the LldapMembership protects its user from exactMembers, ignoring dry-run."""
     is_named = group_key(group_name_of(membership)) == name_of(group)
     was_named = membership.recorded.get("groupUuid") == group.uuid
     return (is_named or was_named) and membership.namespace == owner.namespace
 
 
 def user_id_of(membership: Resource) -> str:
-    """Return the user that a membership names, as lldap compares it."""
+    """Return the LldapMembership's spec.userName, normalised as lldap compares usernames."""
     return user_key(str(membership.spec.get("userName")))
 
 
 def group_name_of(membership: Resource) -> str:
-    """Return the group that a membership names, as it is written."""
+    """Return the LldapMembership's spec.groupName as it is written."""
     return str(membership.spec.get("groupName"))
 
 
 def disabled_address(seed: str) -> str:
-    """Return an e-mail address that reaches nobody, another one for each seed."""
+    """Return an undeliverable e-mail address that is different for each seed."""
     return hashlib.sha256(seed.encode()).hexdigest()[:32] + DISABLED_DOMAIN
 
 
 def has_disabled_address(user: User) -> bool:
-    """Tell whether "Forgot password" leads nowhere."""
+    """Return whether the account has the undeliverable e-mail address that a lock-out sets."""
     return is_disabled_address(user.email)

@@ -1,4 +1,4 @@
-"""The output of the decision: what each source answers, and the verdict that follows."""
+"""Defines the output of `decide`: the state of each grant, and the verdict that follows."""
 
 import enum
 from dataclasses import dataclass
@@ -10,24 +10,31 @@ from lldap import Group
 
 
 class GrantState(enum.Enum):
-    """Says how a source answers for one of its reasons."""
+    """The effect that one grant (one cause for a membership) currently has."""
 
-    ACTIVE = enum.auto()  # The account is to be a member.
-    KEEP_ONLY = enum.auto()  # A member stays, but nobody is added.
-    ENDED = enum.auto()  # The member leaves, unless another reason asks or holds.
+    ACTIVE = enum.auto()
+    """The grant asks for the account to be a member."""
+    KEEP_ONLY = enum.auto()
+    """The grant keeps an existing member in the group, but does not add the account."""
+    ENDED = enum.auto()
+    """The grant has ended. The member leaves unless another grant keeps it in the group."""
 
 
 class Verdict(enum.Enum):
-    """Says what is to be so in lldap."""
+    """The desired state of one account's membership in one lldap group."""
 
-    JOIN = enum.auto()  # The account is a member.
-    KEEP = enum.auto()  # A member stays, but nobody is added.
-    LEAVE = enum.auto()  # The account is no member.
-    IGNORE = enum.auto()  # No object has a say.
+    JOIN = enum.auto()
+    """The account must be a member, and is added if necessary."""
+    KEEP = enum.auto()
+    """The account stays if it is a member, but is not added."""
+    LEAVE = enum.auto()
+    """The account must not be a member, and is removed if necessary."""
+    IGNORE = enum.auto()
+    """The operator does not manage this membership, and leaves it as it is."""
 
 
 class Cause(enum.StrEnum):
-    """Says why, in words that follow "since" in events and messages."""
+    """The explanation of a verdict, worded to follow "since" in events and messages."""
 
     NONE = "no object asks for it"
     GROUPS = "spec.groups names the group"
@@ -56,64 +63,65 @@ class Cause(enum.StrEnum):
     FORMER_NAME = "the name still means a renamed group that the account is in"
 
 
-# No object stands for these, so they do not protect a member from exactMembers.
+# With these causes, no existing and admitted object asks for the membership. They therefore do not
+# protect a member from removal by exactMembers.
 _UNDECLARED = frozenset({Cause.RETAINED, Cause.LEFT_BEHIND, Cause.UNADMITTED})
 
 
 class Evaluation(NamedTuple):
-    """Holds what a source says about one reason."""
+    """The current state of one grant (one cause for a membership), with an explanation."""
 
     state: GrantState
     cause: Cause
     source: Resource | None = None
-    """The object that says so."""
+    """The Kubernetes object that causes this state, or None if there is no such object."""
     grant: Grant | None = None
-    """What the record is to say while this answer counts."""
+    """The grant to store in the account's record of grants, or None to store nothing."""
     namespace: str = ""
-    """The group has to allow this namespace. It is empty if the group has no say."""
+    """The namespace that the LldapGroup must allow. If it is empty, no namespace is checked."""
     gives_way: bool = False
-    """The reason is forgotten as soon as a name or a membership of its own is recorded."""
+    """Whether to drop this grant once spec.groups or an LldapMembership has its own grant."""
     through: Group | None = None
-    """The included group by which the account gets in."""
+    """The included group through which the account is a member, or None for other grants."""
     valid_seconds: float | None = None
-    """After so long the answer changes by itself."""
+    """The seconds after which this state expires even if no object changes, or None."""
     is_outdated: bool = False
-    """The reason holds only because an upgrade takes nobody out."""
+    """Whether the grant is kept only because an upgrade must not remove existing members."""
     ends_soon: bool = False
-    """The reason ends a minute after the group's object has named the member."""
+    """Whether the grant ends a minute after the LldapGroup announces the member's removal."""
 
     @property
     def is_declared(self) -> bool:
-        """Tell whether an object stands for the membership."""
+        """Whether the grant has not ended and counts as declared by a Kubernetes object."""
         return self.state is not GrantState.ENDED and self.cause not in _UNDECLARED
 
 
 @dataclass(frozen=True, slots=True)
 class Decision:
-    """Holds the verdict on one account in one group."""
+    """The verdict on one account's membership in one group, with its explanation."""
 
     group: Group
     verdict: Verdict
     cause: Cause = Cause.NONE
     source: Resource | None = None
-    """The object that says so."""
+    """The Kubernetes object that causes the verdict, or None if there is no such object."""
     grants: tuple[Grant, ...] = ()
-    """What the record is to say."""
+    """The grants that the account's record of grants should have for this group."""
     evaluations: tuple[Evaluation, ...] = ()
-    """The answers from which the verdict follows."""
+    """The states of the individual grants from which the verdict follows."""
     through: Group | None = None
-    """The included group by which the account gets in."""
+    """The included group through which the account is a member, or None."""
     leaves_soon: bool = False
-    """The group's object is to name the member, and to take it out a minute later."""
+    """Whether the LldapGroup should announce now that this member is removed in a minute."""
 
     @property
     def is_declared(self) -> bool:
-        """Tell whether an object stands for the membership."""
+        """Whether at least one grant for this membership is declared by a Kubernetes object."""
         return any(each.is_declared for each in self.evaluations)
 
     @property
     def valid_seconds(self) -> float | None:
-        """Return after how long the verdict may change by itself."""
+        """The seconds after which the verdict may change even if no object changes, or None."""
         return min(
             (each.valid_seconds for each in self.evaluations if each.valid_seconds), default=None
         )

@@ -1,4 +1,4 @@
-"""Answers for spec.includeGroups of a group."""
+"""Evaluates the memberships that follow from spec.includeGroups of an LldapGroup."""
 
 from collections.abc import Callable
 from typing import NamedTuple
@@ -10,25 +10,41 @@ from controller.access.verdict import Cause, Evaluation, GrantState
 from controller.api.group import MAX_INCLUDE_DEPTH
 
 PassesUp = Callable[[GroupFacts], GrantState | None]
-"""Says whether the account's own place in an included group asks, holds, or counts for nothing."""
+"""A function that says how the account's membership in an included group counts further up.
+
+With ACTIVE the including group adds the account, and with KEEP_ONLY it only keeps an existing
+member. With None the membership does not count.
+"""
 
 
 class _Path(NamedTuple):
-    """Leads from the including group down to `last`. Unless it `adds`, it only keeps members."""
+    """A chain of inclusions from the including group down to the group `last`.
+
+    If `adds` is false, the chain keeps existing members but adds no new members.
+    """
 
     last: GroupFacts
     adds: bool
     above: GroupFacts | None = None
-    """This is the nearest group on the way that adds, and that the account is in."""
+    """The nearest group above `last` that the account stays in and whose members are added.
+
+    It is None if the chain has no such group.
+    """
 
 
 def evaluate(account: AccountFacts, group: GroupFacts, passes_up: PassesUp) -> list[Evaluation]:
-    """Return an answer for each inclusion that has a say, and for each reason without one."""
+    """Evaluate each name in spec.includeGroups that leads to the account.
+
+    A recorded includeGroups grant that no name supports any more is reported as ended. If the
+    LldapGroup is missing, paused or in dry-run, the recorded grants only keep the member.
+    """
     owner = group.owner
     recorded = {each.by: each for each in group.grants if each.source is Source.INCLUDE}
     is_orphaned = owner is None and not group.is_returning
     if is_orphaned and len(recorded) < len(group.grants):
-        return []  # No object could end these reasons, so they must not outlast the other ones.
+        # The LldapGroup is gone, so no object could ever end its includeGroups grants. Drop them,
+        # so that the member leaves when its other grants end.
+        return []
     if owner is None or not group.is_active:
         held = recorded.values()
         return [
@@ -67,9 +83,11 @@ def evaluate(account: AccountFacts, group: GroupFacts, passes_up: PassesUp) -> l
 def _find_path(
     account: AccountFacts, top: GroupFacts, first: Inclusion, passes_up: PassesUp
 ) -> _Path | None:
-    """Find the shortest path to a group that the account is in for a reason of its own.
+    """Find the shortest chain of inclusions to a group that the account is directly in.
 
-    A membership that came by inclusion does not count, so a cycle keeps nobody in by itself.
+    A chain that adds the account is preferred to a chain that only keeps it. A membership that
+    itself came from includeGroups does not count, because otherwise groups that include each other
+    would keep their members forever.
     """
     level = [_Path(account.groups[first.group.id], first.adds)]
     seen, keeping = {top.group.id}, None
@@ -83,7 +101,9 @@ def _find_path(
             state = passes_up(group)
             if state is GrantState.ACTIVE and path.adds:
                 return path
-            if state is GrantState.ACTIVE and path.above:  # Whom that group keeps, it passes up.
+            # This chain only keeps members, but it keeps the account in the group `path.above`.
+            # The top group adds all members of that group, so it adds the account too.
+            if state is GrantState.ACTIVE and path.above:
                 return path._replace(last=path.above, adds=True)
             if state is not None:
                 keeping = keeping or path._replace(adds=False)
@@ -91,7 +111,7 @@ def _find_path(
             below += [
                 _Path(account.groups[each.group.id], each.adds and path.adds, above)
                 for each in group.inclusions
-                # Nobody is kept through a group that it neither is in nor will join.
+                # Follow a group's inclusions only if the account is in that group or can join it.
                 if group.is_member or (each.adds and not account.is_disabled)
             ]
         if not below:
@@ -101,6 +121,6 @@ def _find_path(
 
 
 def _keeps_member(group: GroupFacts) -> bool:
-    """Tell whether an inclusion that adds nobody is enough for the account to stay in the group."""
+    """Return whether the account stays in the group even if its inclusion only keeps members."""
     is_strict = group.owner is not None and is_exact(group.owner)
     return group.is_member and not (is_strict and group.grant_of(Source.INCLUDE) is None)

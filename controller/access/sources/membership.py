@@ -1,4 +1,4 @@
-"""Answers for the LldapMemberships that people wrote, and for those that are gone."""
+"""Evaluates the LldapMemberships that people applied, and the grants left by missing objects."""
 
 from dataclasses import replace
 
@@ -13,7 +13,7 @@ from lldap.names import group_key
 
 
 def evaluate(account: AccountFacts, group: GroupFacts) -> list[Evaluation]:
-    """Return an answer for each membership that has a say, and for each reason without one."""
+    """Evaluate each explicit LldapMembership, and each recorded grant whose object is missing."""
     recorded = {(r.namespace, r.by): r for r in group.grants if r.source is Source.MEMBERSHIP}
     found = []
     for each in group.memberships:
@@ -21,7 +21,8 @@ def evaluate(account: AccountFacts, group: GroupFacts) -> list[Evaluation]:
         if evaluation := _evaluate_object(account, group, each, grant):
             found.append(evaluation)
     if any(each.state is GrantState.ENDED for each in found):
-        # A membership that ends also takes out a member whom an earlier one has left behind.
+        # When an LldapMembership ends, also end the grants that earlier, missing LldapMemberships
+        # left behind. Otherwise those grants would keep the member in the group.
         return found + [_end(Cause.MEMBERSHIP_DELETED, None, each) for each in recorded.values()]
     return found + [_evaluate_without_object(account, each) for each in recorded.values()]
 
@@ -44,7 +45,9 @@ def _evaluate_object(
         return _end(cause, membership, recorded) if recorded or resolves else None
     by = digest(membership.name)
     owner_uid = "" if account.owner is None or says_retain(membership) else account.owner.uid
-    has_finalizer = LLDAP_MEMBERSHIP.finalizer in membership.finalizers  # Else it could go unseen.
+    # Add the member only once the LldapMembership has our finalizer. Without the finalizer, the
+    # object could be deleted before the operator has removed the member again.
+    has_finalizer = LLDAP_MEMBERSHIP.finalizer in membership.finalizers
     if resolves and has_finalizer:
         grant = group.new_grant(
             Source.MEMBERSHIP,
@@ -56,7 +59,8 @@ def _evaluate_object(
         )
         return Evaluation(GrantState.ACTIVE, Cause.MEMBERSHIP, membership, grant, namespace)
     if not (resolves or recorded):
-        # The user or group has lost its object, so this one can only replace an earlier reason.
+        # This LldapMembership may not add the member, for example because the LldapUser or
+        # LldapGroup is gone. It can only take over a grant that is already recorded.
         granted = group.replaceable_by(namespace)
         if granted is None:
             return None
@@ -79,7 +83,11 @@ def _why_ended(group: GroupFacts, written: ExplicitMembership) -> Cause | None:
 
 
 def _evaluate_without_object(account: AccountFacts, grant: Grant) -> Evaluation:
-    """Guess from the recorded uid why the membership is missing."""
+    """Evaluate a recorded grant whose LldapMembership no longer exists.
+
+    The grant has the uid that the LldapUser had at the time. Comparing it with the current uid
+    distinguishes a restore from a deletion that should leave the member in the group.
+    """
     user = account.owner
     if not grant.by:
         return _retain(grant)
@@ -87,9 +95,11 @@ def _evaluate_without_object(account: AccountFacts, grant: Grant) -> Evaluation:
         return _end(Cause.MEMBERSHIP_DELETED, user, grant)
     if user is None or not account.is_active:
         return Evaluation(GrantState.KEEP_ONLY, Cause.LEFT_BEHIND, None, grant, grant.namespace)
-    if grant.owner_uid in {"", user.uid}:  # It said Retain, or somebody took its finalizer off.
+    if grant.owner_uid in {"", user.uid}:
+        # The LldapMembership had deletionPolicy Retain, or its finalizer was removed by hand.
         return _retain(grant)
-    if seconds := account.new_for_seconds:  # The LldapUser is a new object, as after a restore.
+    if seconds := account.new_for_seconds:
+        # The LldapUser was just recreated, as in a restore, so the LldapMembership may follow.
         return Evaluation(
             GrantState.KEEP_ONLY, Cause.RESTORING, None, grant, "", True, valid_seconds=seconds
         )
@@ -97,12 +107,20 @@ def _evaluate_without_object(account: AccountFacts, grant: Grant) -> Evaluation:
 
 
 def _end(cause: Cause, source: Resource | None, grant: Grant | None) -> Evaluation:
-    """Mark the reason, so that it cannot pass for a retained one if it has to stay for a while."""
+    """Return an ENDED evaluation whose grant is marked as ended too.
+
+    The grant may have to stay in the record for a while. Without the marker, a later reconcile
+    could mistake it for the grant of an LldapMembership that was deleted with Retain.
+    """
     return Evaluation(GrantState.ENDED, cause, source, grant and replace(grant, owner_uid=ENDED))
 
 
 def _retain(grant: Grant) -> Evaluation:
-    """Leave the member as if it was added in lldap. The group can still refuse its namespace."""
+    """Return an evaluation that keeps the member as if it had been added in lldap's web UI.
+
+    The grant keeps its namespace, so the member still leaves if the LldapGroup stops allowing that
+    namespace.
+    """
     kept = replace(grant, by="", owner_uid="", given=False)
     return Evaluation(
         GrantState.KEEP_ONLY, Cause.RETAINED, None, kept, grant.namespace, gives_way=True

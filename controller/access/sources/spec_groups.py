@@ -1,4 +1,4 @@
-"""Answers for a name in spec.groups of the account's LldapUser."""
+"""Evaluates the membership that a name in spec.groups of the account's LldapUser asks for."""
 
 from dataclasses import replace
 
@@ -11,7 +11,7 @@ from lldap.names import group_key
 
 
 def evaluate(account: AccountFacts, group: GroupFacts) -> Evaluation | None:
-    """Return the answer, or None if spec.groups has nothing to say about the group."""
+    """Return the state of the spec.groups grant for this group, or None if there is none."""
     user, recorded = account.owner, group.grant_of(Source.GROUPS)
     if user is None or not account.is_active:
         if recorded is None:
@@ -20,7 +20,8 @@ def evaluate(account: AccountFacts, group: GroupFacts) -> Evaluation | None:
             return Evaluation(GrantState.ENDED, Cause.USER_DELETED, None, recorded)
         cause = Cause.GROUPS if user or account.is_returning else Cause.LEFT_BEHIND
         return Evaluation(GrantState.KEEP_ONLY, cause, user, recorded, (user or recorded).namespace)
-    # Without a written Retain, an account that stays keeps only the groups that it came with.
+    # If the LldapUser is deleted without an explicit Retain and its account stays in lldap, the
+    # account leaves the groups to which the operator added it through spec.groups.
     gives_back = account.is_finalizing and not says_retain(user) and group.was_given
     if group.spec_name and not gives_back:
         found = _evaluate_name(account, group, user, group.spec_name, recorded)
@@ -28,7 +29,8 @@ def evaluate(account: AccountFacts, group: GroupFacts) -> Evaluation | None:
             return found
     cause = Cause.USER_DELETED if gives_back else Cause.NOT_NAMED
     if recorded and account.is_finalizing:
-        # If the reason has to stay for a while, it must not pass for one that Retain left behind.
+        # Mark the grant as ended in case it stays recorded after the LldapUser is gone. Otherwise
+        # it would look like a grant that a deletion with Retain left behind.
         recorded = replace(recorded, owner_uid=ENDED)
     return Evaluation(GrantState.ENDED, cause, user, recorded) if recorded else None
 
@@ -43,24 +45,30 @@ def _evaluate_name(
     name, admission, generated = named
     namespace, is_retained = user.namespace, user.deleting and says_retain(user)
     if admission is Admission.REPLACED and is_retained:
-        admission = Admission.ADMITTED  # The account keeps the group when the membership goes too.
+        # The LldapUser is being deleted with Retain. Record a grant for spec.groups, so that the
+        # account keeps the group even if the explicit LldapMembership is deleted too.
+        admission = Admission.ADMITTED
     is_admitted = admission is Admission.ADMITTED
     may_ask = is_admitted and (is_retained or not user.deleting)
     if may_ask and group.can_join(namespace, group_key(name)):
         grant = group.new_grant(Source.GROUPS, account.author, namespace=namespace, name=name)
         return Evaluation(GrantState.ACTIVE, Cause.GROUPS, generated or user, grant, namespace)
-    # The name was admitted once. Only to be added again does it have to be admitted again.
+    # A recorded grant shows that admission accepted this membership earlier, so an existing member
+    # stays. The generated LldapMembership must be admitted again only to add the account again.
     if recorded and (group.is_member or not group.accepts(recorded.namespace)):
         is_replaced = admission is Admission.REPLACED
-        grant = replace(recorded, name=name)  # The group may be renamed once more.
+        # Record the name that spec.groups has now, so that it still works after another rename.
+        grant = replace(recorded, name=name)
         return Evaluation(
             GrantState.KEEP_ONLY, Cause.GROUPS, user, grant, namespace, gives_way=is_replaced
         )
     if admission is Admission.DENIED:
         return None
-    # A user that is going takes no inclusion over: its own pass may have finished already.
+    # An LldapUser that is being deleted does not take over an includeGroups grant. Its last
+    # reconcile may have finished already, and then nothing would end the new grant.
     granted = (group.granted_to if account.is_going else group.replaceable_by)(namespace)
-    # In a namespace that is being deleted, admission cannot be asked before the LldapUser goes.
+    # An LldapUser that is being finalized does not wait for admission, because the generated
+    # LldapMembership cannot be created if the whole namespace is being deleted.
     if granted and (is_admitted or (admission is Admission.PENDING and account.is_finalizing)):
         grant = replace(granted, source=Source.GROUPS, by="", owner_uid="", name=name)
         return Evaluation(GrantState.KEEP_ONLY, Cause.GROUPS, user, grant, namespace)
