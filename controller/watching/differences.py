@@ -21,12 +21,15 @@ from lldap import Group, Mirror, User
 from lldap.differences import Difference, Differences, is_same
 from lldap.names import group_key, user_key
 
-FREE_REPEATS = 5  # A change that is made again after the operator undid it is answered so often.
-FIRST_DELAY_SECONDS = 30.0  # Then the answer waits. The delay doubles up to the resync's period.
+FREE_REPEATS = 5
+"""How many times a change that keeps coming back in lldap is undone without any delay."""
+FIRST_DELAY_SECONDS = 30.0
+"""The first delay before a repeated change is undone. It doubles up to the resync period."""
 
 _LOG = logging.getLogger("controller.watching.differences")
 
-_Key = tuple[str, str]  # kind, namespace/name
+_Key = tuple[str, str]
+"""An object's kind and its `namespace/name`."""
 
 
 class _Seen(NamedTuple):
@@ -36,18 +39,18 @@ class _Seen(NamedTuple):
 
 
 class DifferenceHandler:
-    """Queues the objects that a difference between lldap and its cache concerns.
+    """Enqueues the objects that are affected when lldap differs from its cache (`Mirror`).
 
-    | what differs | who is looked at again |
+    | what changed in lldap | what is enqueued |
     |---|---|
-    | anything of a user or group | its objects; its place in the recycle bin |
-    | its existence, name, owner or grants | also its memberships, and its groups or members |
-    | who is in a group | the user, the group, their memberships, and the groups that include it |
-    | an attribute of the schema | its LldapAttributeSchemas, and the objects that name it |
+    | any field of an account or group | the objects that name or own it; its recycle bin key |
+    | its existence, name, owner or grants | also its LldapMemberships, and its groups or members |
+    | a membership | the LldapUser, LldapGroup, LldapMemberships and including groups |
+    | an attribute in the schema | its LldapAttributeSchemas, and the objects that use it |
 
-    Two operators that undo each other's changes would never come to rest, so a change that keeps
-    coming back is answered later and later, and meanwhile only reported. One thread at a time calls
-    it.
+    Two operators could undo each other's changes forever. So a change that keeps coming back is
+    undone after a growing delay, and is only reported in the meantime. Only one thread at a time
+    may call this handler.
     """
 
     def __init__(
@@ -61,7 +64,10 @@ class DifferenceHandler:
         self._seen: dict[Hashable, _Seen] = {}
 
     def on_differences(self, found: Differences) -> None:
-        """Queue objects. Each reconcile reads lldap again before it changes anything."""
+        """Enqueue the objects that the differences affect.
+
+        An outdated difference does no harm, because a reconcile reads lldap again before it writes.
+        """
         forgotten = self._clock.monotonic() - 2 * self._resync_seconds
         self._seen = {subject: each for subject, each in self._seen.items() if each.at > forgotten}
         for user_id, user in found.users.items():
@@ -85,7 +91,7 @@ class DifferenceHandler:
         self._enqueue_disabled(user_id, delay)
         self._queue(self._of_edge(user_id, group), self._shorten(user_id, delay))
 
-    # --- who is concerned --------------------------------------------------------------------
+    # --- Which objects a difference affects --------------------------------------------------
 
     def _of_user(self, user: Difference[User]) -> Iterator[_Key]:
         for each in filter(None, user):
@@ -124,37 +130,53 @@ class DifferenceHandler:
             if kind is LLDAP_GROUP:
                 yield from _keys(self._cache.by_lldap_name(kind, group_key(state.name)))
         elif isinstance(owner_attr := parse_owner(entry.attributes), OwnerAttribute):
-            # A group's object may ask for another name.
+            # Also find the owner through the owner attribute, because during a rename the
+            # LldapGroup's spec has a different name than the group in lldap.
             owner = self._cache.get(kind, owner_attr.namespace, owner_attr.name)
             if owner is not None and owner.uid == owner_attr.uid:
                 yield owner.kind, owner.key
 
     def _of_attribute(self, name: str) -> Iterator[_Key]:
-        for target in Target:  # A name has one type, for users and groups.
+        # Check both targets, because user and group attributes of one name must have the same type.
+        for target in Target:
             lldap_name = attribute_index_key(target, name)
             yield from _keys(self._cache.by_lldap_name(LLDAP_ATTRIBUTE_SCHEMA, lldap_name))
             yield from _keys(self._cache.naming(lldap_name))
 
-    # --- when ----------------------------------------------------------------------------------
+    # --- Priorities and delays -----------------------------------------------------------------
 
     def _queue(self, keys: Iterable[_Key], delay: float, priority: int = PRIORITY_WAITED) -> None:
-        """Queue behind the changes in Kubernetes, since a restored database concerns everybody."""
+        """Enqueue the keys. With a `delay`, their reconciles change nothing until it has passed.
+
+        The default priority is below that of changes in Kubernetes. A restored lldap database can
+        affect every object, and a person's edit should not wait behind all of them.
+        """
         for kind, key in dict.fromkeys(keys):
             if not delay:
                 self._queues.add(kind, key, priority)
-            elif key.startswith(RECYCLE_BIN_NAMESPACE):  # It has no status to report in.
+            elif key.startswith(RECYCLE_BIN_NAMESPACE):
+                # An entry in the recycle bin has no object whose status could report the delay, so
+                # its reconcile is simply postponed.
                 self._queues[kind].add_after(key, delay, priority)
             else:
                 self._queues.defer(kind, key, delay, priority)
 
     def _shorten(self, user_id: str, delay: float) -> float:
-        """A later report replaces the timer of an earlier one, so a lock-out gets no long delay."""
+        """Cap the delay at FIRST_DELAY_SECONDS if the account must stay locked out.
+
+        The delay of a later difference replaces that of an earlier one, so a long delay would
+        postpone the lock-out.
+        """
         user = self._mirror.user(user_id)
         is_urgent = user is not None and lock_out_keys(self._cache, user, self._clock.now())
         return min(delay, FIRST_DELAY_SECONDS) if is_urgent else delay
 
     def _enqueue_disabled(self, user_id: str, delay: float) -> None:
-        """Let nothing hold up a lock-out that a session may have undone."""
+        """Enqueue a disabled account's keys at the highest priority, with at most a short delay.
+
+        A session that is still open may have undone the lock-out, for example by setting a
+        password.
+        """
         user = self._mirror.user(user_id)
         for key in lock_out_keys(self._cache, user, self._clock.now()) if user else ():
             self._queue([(LLDAP_USER.kind, key)], min(delay, FIRST_DELAY_SECONDS), PRIORITY_DUE)
@@ -163,17 +185,18 @@ class DifferenceHandler:
         before, after = difference
         entry = after or before
         assert entry is not None
-        # A group that is created again has another id.
+        # Count repeats by name, because a group that is deleted and created again gets a new id.
         subject = (kind_of(entry).kind, name_of(entry))
         return self._delay(subject, describe_entry(entry), after, lambda was: is_same(was, before))
 
     def _delay(
         self, subject: Hashable, label: str, after: object, was_kept: Callable[[Any], bool]
     ) -> float:
-        """Return how long the answer waits.
+        """Return the seconds to wait before undoing this change in lldap, and count its repeats.
 
-        `was_kept` tells whether the cache still had the result of the subject's last difference.
-        If not, the operator has changed it since.
+        `was_kept` gets the value that the previous difference of `subject` left, and returns
+        whether the lldap cache still had that value. If not, the operator undid the previous
+        change, so this change counts as a repeat.
         """
         seen = self._seen.get(subject)
         repeats = 0 if seen is None or was_kept(seen.after) else seen.repeats + 1
@@ -191,7 +214,7 @@ class DifferenceHandler:
 
 
 def _relevant_parts(entry: Entry | None) -> tuple[object, ...]:
-    """Return the parts of a user or group that matter to the objects of others."""
+    """Return the parts of an account or group whose change affects more than its own object."""
     if entry is None:
         return ()
     names = (MARK_ATTRIBUTE, GRANTS_ATTRIBUTE, RECYCLE_BIN_ATTRIBUTE)

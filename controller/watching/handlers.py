@@ -1,4 +1,4 @@
-"""Decides which objects are reconciled after a change."""
+"""Informer event handlers that decide which objects to reconcile after a change in Kubernetes."""
 
 from collections.abc import Callable, Iterable
 from functools import partial
@@ -35,24 +35,32 @@ from lldap.names import group_key, user_key
 _ACCESS_FIELDS = ("allowedNamespaces", "includeGroups", "exactMembers", "disabled", "expiresAt")
 
 RECOUNT_SECONDS = 10.0
-_MEMBERS_PER_SECOND = 20  # A pass over a group costs more the more members it has.
+# Reconciling a large group is expensive, so its recount waits one second for this many members.
+_MEMBERS_PER_SECOND = 20
 
 
 def enqueue_recount(queues: Queues, group: Resource) -> None:
-    """Reconcile the group a little later, so that one status write counts many new members."""
+    """Enqueue the LldapGroup after a delay, so that one status update counts many new members."""
     count = group.recorded.get("memberCount")
     seconds = min(count / _MEMBERS_PER_SECOND, 600.0) if isinstance(count, int) else 0.0
     queues[group.kind].add_after(group.key, max(seconds, RECOUNT_SECONDS), PRIORITY_LISTED)
 
 
 def enqueue_waiting_groups(queues: Queues, cache: Cache, mirror: Mirror, user_id: str) -> None:
-    """Queue the including groups that lack the account, which its LldapUser may have held back."""
+    """Enqueue the LldapGroups that include one of the account's groups but lack the account.
+
+    Call this when the account's LldapUser may have stopped blocking new memberships, for example
+    after its password was replaced.
+    """
     groups = filter(None, map(mirror.group, sorted(mirror.groups_of(user_id))))
     enqueue_groups_above(queues, cache, [group_key(group.display_name) for group in groups])
 
 
 def enqueue_groups_above(queues: Queues, cache: Cache, groups: Iterable[str]) -> None:
-    """Queue the groups that include one of these group keys, and are not among them."""
+    """Enqueue the LldapGroups that include one of `groups`, directly or through other groups.
+
+    `groups` has normalised group names. The LldapGroups of those groups themselves are skipped.
+    """
     names = dict.fromkeys(groups)
     for each in cache.groups_above(names):
         if lldap_name_of(each) not in names:
@@ -60,7 +68,11 @@ def enqueue_groups_above(queues: Queues, cache: Cache, groups: Iterable[str]) ->
 
 
 def enqueue_users_naming(queues: Queues, cache: Cache, groups: Iterable[str]) -> None:
-    """Queue the users of these group keys: a membership that was unready passes no news on."""
+    """Enqueue the LldapUsers that have an LldapMembership for one of these normalised group names.
+
+    Normally a change in the LldapMembership's status enqueues its LldapUser. That does not happen
+    if the LldapMembership was already not Ready and its status stays the same.
+    """
     for group in groups:
         for membership in cache.memberships_of_group(group):
             for user in cache.by_lldap_name(
@@ -70,19 +82,24 @@ def enqueue_users_naming(queues: Queues, cache: Cache, groups: Iterable[str]) ->
 
 
 class KindHandler:
-    """Handler of one kind's informer: enqueues the object, its rivals and its dependents.
+    """Handles the informer events of one kind, by enqueuing the object and related objects.
 
-    | what happens to an object | who is looked at again |
+    Related objects are competitors, which ask for the same name in lldap, and dependents, which
+    refer to that name.
+
+    | event | what is enqueued |
     |---|---|
-    | somebody changes its spec, instance or one of our annotations, or deletes it | itself |
-    | somebody else writes its status or its finalizers | itself, at low priority |
-    | it is made for spec.groups | itself, at low priority |
-    | our own write comes back; nothing that counts changed | nobody |
-    | it comes, goes, changes its target, access, account or what Ready says | rivals, dependents |
+    | the spec, the instance or one of our annotations changes, or deletion begins | the object |
+    | another client writes the status or the finalizers | the object, at low priority |
+    | an LldapMembership is generated for spec.groups | the object, at low priority |
+    | the operator's own write comes back, or nothing relevant changed | nothing |
+    | the object is added or removed, or `_relevant_parts` changes | the related objects |
 
-    Reflectors call it one at a time, so it must not block. The operator's own changes overtake no
-    key that is still queued from the start. `unless_wrote` calls its action unless a version is our
-    own write. `gone` is told the last state of an object that is not there any more.
+    Reflector threads call the handler one at a time, so it must not block. A change that the
+    operator made itself does not raise the priority of keys that are already queued.
+
+    `unless_wrote` calls its action unless the operator itself wrote that version of the object.
+    `gone` is called with the last state of a deleted object.
     """
 
     def __init__(
@@ -104,10 +121,14 @@ class KindHandler:
         self._targets = targets_of(kind)
 
     def on_add(self, obj: Object, initial: bool) -> None:
-        """Queue a new object. Others are not told at the start, when all are queued anyway."""
+        """Enqueue a new object and its related objects.
+
+        Related objects are skipped during the initial list, which enqueues every object anyway.
+        """
         if self._is_foreign(obj):
             return
-        # The pass of a user grants the groups itself: its memberships have only that to report.
+        # A generated LldapMembership is not urgent. The LldapUser's reconcile adds the account to
+        # the group, and the LldapMembership only reports the result in its status.
         is_news = not initial and self._owning_user(obj) is None
         self._queues.add(
             self._kind.kind, _key(obj), PRIORITY_CHANGED if is_news else PRIORITY_LISTED
@@ -117,10 +138,10 @@ class KindHandler:
             self._enqueue_related(obj)
 
     def on_update(self, old: Object, new: Object) -> None:
-        """Queue the object and those that depend on it, as far as the change concerns them.
+        """Enqueue the object and its related objects, if the change affects them.
 
-        A list may show a person's change and our own later write as one change. So a change of the
-        spec counts even if we wrote that version.
+        After a relist, a person's edit and the operator's later write can arrive as one event. So a
+        change of the spec counts even if the operator wrote the new version.
         """
         asks = _trigger_metadata(old) != _trigger_metadata(new)
         if not self._is_foreign(old, new):
@@ -131,7 +152,9 @@ class KindHandler:
                 add = partial(self._queues.add, self._kind.kind, _key(new), PRIORITY_LISTED)
                 self._unless_wrote(new, add)
         if not asks and ready_of(new.get("status") or {}).get("reason") == Reason.DRIFTED:
-            return  # A reconcile of the others would end the back-off.
+            # The object is backing off from a change that keeps coming back in lldap. Enqueuing
+            # the related objects would end that back-off early.
+            return
         if (asks or not self._confirms_user(new)) and self._relevant_parts(
             old
         ) != self._relevant_parts(new):
@@ -140,19 +163,22 @@ class KindHandler:
             self._enqueue_after_edit(old, new, overtake=asks)
 
     def on_delete(self, obj: Object, final_state_unknown: bool) -> None:
-        """Queue the objects that depend on it. This deletes nothing in lldap."""
+        """Enqueue the objects that are related to a deleted object. Nothing is deleted in lldap."""
         del final_state_unknown
         self._gone(obj)
         if self._is_foreign(obj):
             return
         self._enqueue_related(obj)
         if self._kind is LLDAP_GROUP:
-            # The object of a built-in group is created again.
+            # Enqueue the deleted key too, so that the LldapGroup of a built-in group is recreated.
             self._queues.add(self._kind.kind, _key(obj), PRIORITY_LISTED)
             enqueue_users_naming(self._queues, self._cache, self._targets(obj))
 
     def _enqueue_after_edit(self, old: Object, new: Object, *, overtake: bool) -> None:
-        """Queue the user's rivals, and written memberships, whose messages may name its spec."""
+        """Enqueue the LldapUsers with the same username, and the user's explicit LldapMemberships.
+
+        Their status messages may refer to the spec of the edited LldapUser.
+        """
         for lldap_name in self._targets(new):
             written = (m for m in self._dependents(lldap_name) if not user_owners(m.metadata))
             for other in (*self._competitors(lldap_name), *written):
@@ -160,7 +186,7 @@ class KindHandler:
                     self._queues.add(other.kind, other.key, PRIORITY_CHANGED, overtake=overtake)
 
     def _is_dropped(self, obj: Object) -> bool:
-        """Tell whether a membership was generated for a name that its user no longer has."""
+        """Return whether `obj` was generated for a name that spec.groups no longer has."""
         user = self._owning_user(obj)
         if user is None or is_suspended(user):
             return False
@@ -168,7 +194,7 @@ class KindHandler:
         return group_key(str((obj.get("spec") or {}).get("groupName"))) not in named
 
     def _owning_user(self, obj: Object) -> Resource | None:
-        """Return the LldapUser for whose spec.groups a membership was made."""
+        """Return the LldapUser for which this LldapMembership was generated, or None."""
         for owner in user_owners(obj["metadata"]) if self._kind is LLDAP_MEMBERSHIP else ():
             user = self._cache.get(LLDAP_USER, obj["metadata"]["namespace"], owner["name"])
             if user is not None and user.uid == owner["uid"]:
@@ -176,13 +202,20 @@ class KindHandler:
         return None
 
     def _confirms_user(self, obj: Object) -> bool:
-        """Tell whether a generated membership only says what its user has said already."""
+        """Return whether `obj` is a Ready generated LldapMembership of a user with GroupsReady.
+
+        The LldapUser then already reports this membership, and needs no further reconcile.
+        """
         user = self._owning_user(obj)
         groups = find(user.recorded, GROUPS_READY) if user else None
         return groups is not None and groups["status"] == "True" and is_ready(obj)
 
     def _set_timer(self, obj: Object) -> None:
-        """Access that ends does not queue behind other work, at a start least of all."""
+        """Set a timer for a pending lock-out or expiry.
+
+        Timers run before other queued work, so a lock-out does not wait while all objects are
+        reconciled after a restart.
+        """
         resource = Resource(obj)
         ended = ready_of(resource.recorded).get("reason") in {Reason.DISABLED, Reason.EXPIRED}
         if resource.spec.get("disabled") and not ended:
@@ -193,7 +226,7 @@ class KindHandler:
         return all(service_of(state, self._instance) is Service.FOREIGN for state in states)
 
     def _relevant_parts(self, obj: Object) -> tuple[object, ...]:
-        """Return the parts of an object that matter to other objects."""
+        """Return the parts of an object whose change requires a reconcile of related objects."""
         whose = service_of(obj, self._instance)
         if whose is Service.FOREIGN:
             return ()
@@ -206,7 +239,9 @@ class KindHandler:
             is_on(_annotation(obj, PAUSED_ANNOTATION)),
             *map((obj.get("spec") or {}).get, _ACCESS_FIELDS),
             obj["metadata"].get("ownerReferences"),
-            # An edit makes any object unready for a moment. Memberships need not hear of a user's.
+            # After an edit, `is_ready` is false until the new generation is reconciled. Use the
+            # plain Ready status for an LldapUser, so that an edit does not enqueue all its
+            # LldapMemberships.
             ready["status"] if self._kind is LLDAP_USER and ready else is_ready(obj),
             ready.get("reason"),
             (obj.get("status") or {}).get("uuid"),
@@ -215,9 +250,12 @@ class KindHandler:
 
     def _enqueue_related(self, *states: Object, overtake: bool = True) -> None:
         if "deletionTimestamp" in states[-1]["metadata"] and self._is_dropped(states[-1]):
-            return  # The user's own pass has deleted it, or is still to come.
+            # The group was removed from spec.groups. The LldapUser's reconcile has either deleted
+            # this generated LldapMembership itself or is still to run, so enqueue nothing.
+            return
         me = (self._kind.kind, _key(states[0]))
-        # A status that says "in all its groups" is no news to memberships that say so too.
+        # If an LldapUser's new status says that the account is in all its groups, skip the
+        # generated LldapMemberships that are already Ready.
         in_groups = not overtake and _is_verified(states[-1], GROUPS_READY)
         for lldap_name in {lldap_name for state in states for lldap_name in self._targets(state)}:
             for other in (*self._competitors(lldap_name), *self._dependents(lldap_name)):
@@ -227,18 +265,27 @@ class KindHandler:
             self._enqueue_dry_runs(state)
 
     def _enqueue_dry_runs(self, group: Object) -> None:
-        """Queue the users in dry-run, which have no generated membership to pass the news on."""
+        """Enqueue the LldapUsers in dry-run that name this group or a group that it includes.
+
+        Other LldapUsers are enqueued through their generated LldapMemberships, but a dry run
+        generates none.
+        """
         for name in (*self._targets(group), *sorted(included_names(group))):
             for user in self._cache.dry_run_users_naming(name):
                 self._queues.add(user.kind, user.key, PRIORITY_LISTED)
 
     def _competitors(self, lldap_name: str) -> Iterable[Resource]:
         yield from self._cache.by_lldap_name(self._kind, lldap_name)
-        if self._kind is LLDAP_ATTRIBUTE_SCHEMA:  # one type a name, for users and groups
+        # A user attribute and a group attribute with the same name must have the same type.
+        if self._kind is LLDAP_ATTRIBUTE_SCHEMA:
             yield from self._cache.by_lldap_name(self._kind, on_other_target(lldap_name))
 
     def _dependents(self, lldap_name: str) -> Iterable[Resource]:
-        """Return the objects of other kinds that refer to what is claimed."""
+        """Return the objects whose reconcile depends on the object with this name in lldap.
+
+        For an LldapGroup, these are its LldapMemberships and the LldapGroups that include it. For
+        an LldapMembership, they are the LldapUsers with its username.
+        """
         if self._kind is LLDAP_USER:
             return self._cache.memberships_of_user(lldap_name)
         if self._kind is LLDAP_GROUP:
@@ -252,44 +299,50 @@ class KindHandler:
 
 
 class IncludedUserHandler:
-    """Handler of the LldapUsers' informer: one that goes or is paused holds no account back."""
+    """Enqueues including LldapGroups when an LldapUser is deleted, paused or put into dry-run.
+
+    An LldapUser can keep its account out of groups that would add it through includeGroups.
+    Deleting the LldapUser ends that. Pause and dry-run end it in one case: the LldapUser is
+    disabled, but could not lock the account out, for example because the account is protected. An
+    account that waits for its password to be replaced keeps waiting during a pause or dry run.
+    """
 
     def __init__(self, cache: Cache, queues: Queues, mirror: Mirror) -> None:
         self._queue_groups = partial(enqueue_waiting_groups, queues, cache, mirror)
 
     def on_add(self, obj: Object, initial: bool) -> None:
-        """Do nothing, since the object's own pass adds the account to groups."""
+        """Do nothing, because the new LldapUser's own reconcile adds the account to its groups."""
 
     def on_update(self, old: Object, new: Object) -> None:
-        """Queue the including groups when the object is paused or put into dry-run."""
+        """Enqueue the including LldapGroups when the LldapUser is paused or put into dry-run."""
         if is_suspended(Resource(new)) and not is_suspended(Resource(old)):
             self._queue_groups(lldap_name_of(Resource(new)))
 
     def on_delete(self, obj: Object, final_state_unknown: bool) -> None:
-        """Queue the including groups of an account that stays in lldap."""
+        """Enqueue the including LldapGroups, in case the deleted user's account stays in lldap."""
         del final_state_unknown
         self._queue_groups(lldap_name_of(Resource(obj)))
 
 
 class SecretHandler:
-    """Handler of the Secrets' informer: a changed Secret concerns the users that name it."""
+    """Handles informer events for Secrets, by enqueuing the LldapUsers that use the Secret."""
 
     def __init__(self, cache: Cache, queues: Queues) -> None:
         self._cache = cache
         self._queues = queues
 
     def on_add(self, obj: Object, initial: bool) -> None:
-        """Queue the users of a new Secret. At the start they are queued anyway."""
+        """Enqueue the LldapUsers that use a new Secret. At startup they are enqueued anyway."""
         if not initial:
             self._enqueue_users(obj)
 
     def on_update(self, old: Object, new: Object) -> None:
-        """Queue the users of a changed Secret."""
+        """Enqueue the LldapUsers that use the changed Secret."""
         del old
         self._enqueue_users(new)
 
     def on_delete(self, obj: Object, final_state_unknown: bool) -> None:
-        """Queue the users of a deleted Secret."""
+        """Enqueue the LldapUsers that use the deleted Secret."""
         del final_state_unknown
         self._enqueue_users(obj)
 
@@ -304,7 +357,7 @@ def _is_verified(obj: Object, condition: str) -> bool:
 
 
 def _only_confirms(other: Resource) -> bool:
-    """Tell whether it is a generated membership that has nothing left to do."""
+    """Return whether `other` is a generated LldapMembership that is already Ready and verified."""
     is_generated = other.kind == LLDAP_MEMBERSHIP.kind and user_owners(other.metadata)
     return bool(is_generated) and _is_verified(other.raw, "Ready")
 
@@ -320,7 +373,7 @@ def _annotation(obj: Object, name: str) -> str | None:
 
 
 def _trigger_metadata(obj: Object) -> tuple[object, ...]:
-    """Return what people change to ask for something."""
+    """Return the metadata that changes when a person edits, annotates or deletes the object."""
     metadata = obj["metadata"]
     annotations = map((metadata.get("annotations") or {}).get, OUR_ANNOTATIONS)
     deleting = "deletionTimestamp" in metadata
@@ -328,5 +381,5 @@ def _trigger_metadata(obj: Object) -> tuple[object, ...]:
 
 
 def _operator_written_parts(obj: Object) -> tuple[object, ...]:
-    """Return what operators write."""
+    """Return the finalizers and the status, which normally only controllers write."""
     return (obj["metadata"].get("finalizers"), obj.get("status"))

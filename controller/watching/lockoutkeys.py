@@ -1,4 +1,4 @@
-"""Finds what to queue when an account that must stay locked out changes in lldap."""
+"""Finds the keys to enqueue when an account that must stay locked out changes in lldap."""
 
 import datetime
 
@@ -10,7 +10,11 @@ from lldap import User
 
 
 def lock_out_keys(cache: Cache, user: User, now: datetime.datetime) -> list[str]:
-    """Return the keys of the work queue whose reconcile keeps the account locked out, if any."""
+    """Return the keys in the LldapUser queue whose reconcile keeps the account locked out.
+
+    These are the LldapUsers with this username that may be disabled, and the account's recycle bin
+    key if its lock-out has begun. The list is empty for other accounts.
+    """
     keys = [
         each.key for each in cache.by_lldap_name(LLDAP_USER, user.id) if may_be_disabled(each, now)
     ]

@@ -1,36 +1,43 @@
-"""The argument of `controller.kube.Kube` of 0.1.0. New code asks `ObjectClient.wrote`."""
+"""Keeps `OwnWrites` importable for code that passes it to `controller.kube.Kube` of 0.1.0.
+
+New code should call `ObjectClient.wrote` instead.
+"""
 
 import threading
 
 from controller.harness.resource import Object
 
-KEPT = 4  # versions an object: a pass makes at most three writes
+KEPT = 4
+"""The number of resourceVersions kept for each object. One reconcile writes at most three."""
 
 
 class OwnWrites:
-    """Remembers a written version until its event comes. It is thread-safe.
+    """Remembers each resourceVersion that this process wrote, until its watch event arrives.
 
-    An event that is faster than the answer to its write is not recognized: one pass too many,
-    which finds nothing to do.
+    An event that arrives before the response to its write is not recognized. That only causes one
+    extra reconcile, which finds nothing to do. The class is thread-safe.
     """
 
     def __init__(self) -> None:
-        self._lock = threading.Lock()  # guards _versions
+        # The lock guards `_versions`.
+        self._lock = threading.Lock()
         self._versions: dict[str, tuple[str, ...]] = {}
 
     def note(self, obj: Object) -> None:
-        """The server's answer to a write of ours."""
+        """Remember the resourceVersion in the API server's response to a write by this process."""
         metadata = obj["metadata"]
         uid, version = metadata["uid"], metadata["resourceVersion"]
         gone = "deletionTimestamp" in metadata and not metadata.get("finalizers")
         with self._lock:
-            if gone:  # by this very write: no event of it comes but DELETED, which may be past
+            if gone:
+                # This write removed the last finalizer, so its only event is DELETED. That event
+                # may have arrived already, and then a stored version would never be removed.
                 self._versions.pop(uid, None)
             else:
                 self._versions[uid] = (*self._versions.get(uid, ())[1 - KEPT :], version)
 
     def is_echo(self, obj: Object) -> bool:
-        """Whether the object is as this process wrote it; what is older is forgotten."""
+        """Return whether this process wrote this version. If so, forget it and older versions."""
         metadata = obj["metadata"]
         uid, version = metadata["uid"], metadata["resourceVersion"]
         with self._lock:
@@ -45,7 +52,7 @@ class OwnWrites:
             return True
 
     def forget(self, uid: str) -> None:
-        """The object is gone."""
+        """Forget the versions of a deleted object."""
         with self._lock:
             self._versions.pop(uid, None)
 

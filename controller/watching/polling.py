@@ -1,4 +1,4 @@
-"""Decides when lldap is read, since it has no watch: the polls and the resync."""
+"""Schedules the polls of lldap, which has no watch API, and the periodic resync."""
 
 import math
 from collections.abc import Callable
@@ -7,12 +7,20 @@ from controller.api import webui
 from controller.dispatch.connection import Connection
 from controller.process.clock import Clock
 
-SECONDS_PER_READ_SECOND = 100  # Polling takes at most 1 % of the time.
+SECONDS_PER_READ_SECOND = 100
+"""The ratio of the poll interval to the duration of a read, so polls take 1 % of the time."""
 # It may take 3 % if there are photos, which lldap loads even for a list without attributes.
 SECONDS_PER_READ_SECOND_WITH_PHOTOS = 33
-PHOTO_BYTES_A_SECOND = 8_000  # That is 0.7 GB a day.
+"""The ratio of the poll interval to the duration of a read if accounts have photos.
 
-# Commands say this of a disabled account that is checked outside that budget.
+Polls may then take 3 % of the time, because lldap loads photos from its database even for a query
+that does not request them.
+"""
+PHOTO_BYTES_A_SECOND = 8_000
+"""The average bandwidth that polls may use to download photos, about 0.7 GB a day."""
+
+# Commands print this note for a disabled account that has a photo. The operator reads such an
+# account every minute, regardless of PHOTO_BYTES_A_SECOND.
 PHOTO_COST = "the operator downloads its photo every minute, to see whether a password was set"
 PHOTO_FIX = (
     f"to remove the photo, {webui.open_entry('Users', 'the account')}, click Clear beside Avatar, "
@@ -23,7 +31,7 @@ PHOTO_FIX = (
 def poll_interval(
     read_seconds: float, *, shortest: float, resync_seconds: float, has_photos: bool = False
 ) -> float:
-    """Return the seconds between two reads of lldap, or 0 if polling is switched off."""
+    """Return the seconds between two polls of lldap, or 0 if polling is switched off."""
     factor = SECONDS_PER_READ_SECOND_WITH_PHOTOS if has_photos else SECONDS_PER_READ_SECOND
     return _stretch(read_seconds * factor, shortest, resync_seconds)
 
@@ -34,7 +42,12 @@ def photo_interval(photo_bytes: int, *, shortest: float, resync_seconds: float) 
 
 
 def _stretch(needed: float, shortest: float, resync_seconds: float) -> float:
-    """A stretched interval divides the resync's period, so that no costly poll just precedes it."""
+    """Return an interval of at least `needed` seconds, between `shortest` and the resync period.
+
+    The resync period is the upper limit in any case. An interval above `shortest` is rounded up to
+    divide that period evenly, so that no expensive poll runs just before a resync. The result is 0
+    if polling or the resync is switched off.
+    """
     if not shortest or not resync_seconds:
         return 0.0
     if needed <= shortest:
@@ -43,7 +56,10 @@ def _stretch(needed: float, shortest: float, resync_seconds: float) -> float:
 
 
 class LldapPoller:
-    """Polls lldap, and has every object compared with it at each resync. One thread steps it."""
+    """Polls lldap for changes, and enqueues every object at each resync.
+
+    Only one thread may call `step`.
+    """
 
     def __init__(
         self,
@@ -63,7 +79,7 @@ class LldapPoller:
 
     @property
     def interval(self) -> float:
-        """Return the present `poll_interval`."""
+        """The current number of seconds between two polls, or 0 if polling is switched off."""
         return poll_interval(
             self._connection.read_seconds,
             shortest=self._shortest,
@@ -72,10 +88,11 @@ class LldapPoller:
         )
 
     def step(self) -> float:
-        """Read lldap if it is time, and return the seconds until the next read.
+        """Poll or resync if either is due, and return the seconds until the next read of lldap.
 
-        Raises what lldap's client raises. The gate then closes, and what opens it has every object
-        compared too.
+        Errors of the lldap client propagate, and an outage closes the gate (the circuit breaker for
+        lldap). A failed resync is not repeated here, because every object is enqueued when the gate
+        opens again.
         """
         now = self._clock.monotonic()
         if now >= self._resync_at:

@@ -17,20 +17,35 @@ from controller.process.clock import Clock, ClockSteps
 from workqueue import DelayingQueue, ItemExponential, MetricsProvider, RateLimitingQueue
 
 NAMED_FIRST = (LLDAP_ATTRIBUTE_SCHEMA, LLDAP_GROUP, LLDAP_USER, LLDAP_MEMBERSHIP)
-"""The kinds in the order in which they refer to each other: who comes before what it names waits.
+"""The kinds, ordered so that each kind comes before the kinds that refer to it.
+
+Background work follows this order, because an object that is reconciled before its dependencies
+would only have to wait for them.
 """
 
-PRIORITY_DUE = 100  # access ends now
-PRIORITY_CHANGED = 0  # somebody changed something and waits for it
-PRIORITY_WAITED = -50  # waited for lldap or another object: before what nobody changed
-PRIORITY_LISTED = -100  # start-up lists, resyncs, and what nobody waits for
+PRIORITY_DUE = 100
+"""The priority of timers and of urgent access changes, such as a lock-out or an expiry."""
+PRIORITY_CHANGED = 0
+"""The priority of a change in Kubernetes and its follow-up work, which a person may wait for."""
+PRIORITY_WAITED = -50
+"""The priority of changes found in lldap, and of retries after a wait or a lasting failure."""
+PRIORITY_LISTED = -100
+"""The priority of the initial list, of resyncs, and of other work that is not urgent."""
 
-RESERVE = 8  # of so many workers one takes only keys that somebody waits for
-HURRY_SECONDS = 0.5  # after such a key only one of RESERVE takes others: calls slow each other down
-IDLE_SECONDS = 20.0  # An idle worker wakes this often, to notice a step of the wall clock.
+RESERVE = 8
+"""One in this many workers is kept free for urgent keys (PRIORITY_CHANGED or higher)."""
+HURRY_SECONDS = 0.5
+"""For this long after an urgent key is added, only one in RESERVE workers takes background keys.
 
-LONGEST_TIMER_SECONDS = 3600.0  # then the wall clock is read again: it may have jumped
-QUICK_RETRIES = 5  # so many failures in a row keep a key's priority
+Concurrent requests slow each other down, so this lets the urgent reconcile finish sooner.
+"""
+IDLE_SECONDS = 20.0
+"""How often an idle worker wakes up to check whether the wall clock has jumped forward."""
+
+LONGEST_TIMER_SECONDS = 3600.0
+"""The limit for a timer, after which its deadline is recomputed in case the wall clock jumped."""
+QUICK_RETRIES = 5
+"""The number of consecutive failures for which a key is retried at its original priority."""
 
 Reconcile = Callable[[str], Result]
 
@@ -39,32 +54,34 @@ _LOG = logging.getLogger("controller.watching.queues")
 
 @dataclass(frozen=True, slots=True)
 class Work:
-    """A key that one worker has until it is `done`."""
+    """A key that one worker has taken, and holds until it calls `Queues.done`."""
 
     kind: str
     key: str
     priority: int
     clock_steps: int = field(default=0, compare=False)
-    """How often the wall clock had been stepped forward when the worker took the key."""
+    """The number of forward jumps of the wall clock seen before the worker took the key."""
 
     @property
     def urgent(self) -> bool:
-        """Whether somebody waits for it."""
+        """Whether the key is for a change or a deadline, as opposed to background work."""
         return self.priority >= PRIORITY_CHANGED
 
 
 class Queues:
-    """A work queue for each kind, and which key comes next. It is thread-safe.
+    """Holds a work queue for each kind, and picks the next key for a worker. It is thread-safe.
 
-    The highest priority of all comes first. Of equal keys that somebody waits for, the kinds take
-    turns. Of others the kind comes first that is named by those after it.
+    The key with the highest priority in any queue comes first. Among urgent keys (PRIORITY_CHANGED
+    or higher) of equal priority, the kinds take turns. Among background keys, the kinds follow the
+    order of NAMED_FIRST.
 
-    Keys that nobody waits for never have all of the `workers`: a change finds a free one. After it
-    they have few for a moment, because a change is rarely alone.
+    If there are several workers, background keys never occupy all of them, so an urgent key finds a
+    free worker. Just after an urgent key is added, background keys get even fewer workers, because
+    more changes usually follow.
 
     Delays run on the monotonic clock, but many are computed from a time of day, such as an expiry
-    or the end of a stay in the recycle bin. When the wall clock is stepped forward, all delays
-    therefore end at once, and each reconcile computes its delay again.
+    or the end of a stay in the recycle bin. When the wall clock jumps forward, all delays therefore
+    end at once, and each reconcile computes its delay again.
     """
 
     def __init__(self, *, clock: Clock, metrics: MetricsProvider, workers: int) -> None:
@@ -80,15 +97,20 @@ class Queues:
             )
             for kind in NAMED_FIRST
         }
-        # Apart from the retries, whose time and priority would merge with a timer's.
+        # Timers have their own queue. In a kind's queue, a timer and a retry of the same key would
+        # be merged into one entry with a single time and priority.
         self._timers = DelayingQueue[tuple[str, str]](clock=clock, wake=self._wake)
-        self._condition = threading.Condition()  # guards all below
-        self._background = 0  # keys in work that nobody waits for
+        # The condition guards the fields below. Single operations on the two dicts do not take it.
+        self._condition = threading.Condition()
+        # This counts the background (not urgent) keys that workers are reconciling now.
+        self._background = 0
         self._hurry_until = clock.monotonic()
         self._clock_steps = ClockSteps(clock)
         self._turn = 0
         self._stopping = False
-        # For each queued key, and each in work, this has the time before which it changes nothing.
+        # Both dicts map a key to the time before which its reconcile must not change lldap.
+        # `_not_before` is for queued keys, where None means no restriction. `_deferred` is for
+        # keys that a worker has taken.
         self._not_before: dict[tuple[str, str], float | None] = {}
         self._deferred: dict[tuple[str, str], float] = {}
 
@@ -96,9 +118,10 @@ class Queues:
         return self._queues[kind]
 
     def add(self, kind: str, key: str, priority: int, *, overtake: bool = True) -> None:
-        """Add `namespace/name`.
+        """Enqueue the key `namespace/name` in the queue of `kind`.
 
-        Without `overtake` a key that is queued keeps its place, and no other work is slowed down.
+        If `overtake` is false, a key that is already queued keeps its place, and background work is
+        not throttled for this key.
         """
         if overtake and priority >= PRIORITY_CHANGED:
             with self._condition:
@@ -107,7 +130,10 @@ class Queues:
         self._queues[kind].add(key, priority, overtake=overtake)
 
     def defer(self, kind: str, key: str, seconds: float, priority: int) -> None:
-        """Add a key that only reports for `seconds`, unless something else adds the key too."""
+        """Enqueue a key whose reconcile may report drift, but not correct it, for `seconds`.
+
+        The restriction is dropped if `add` also enqueues the key before a worker takes it.
+        """
         until = self._clock.monotonic() + seconds
         with self._condition:
             if (earlier := self._not_before.setdefault((kind, key), until)) is not None:
@@ -115,19 +141,20 @@ class Queues:
         self._queues[kind].add(key, priority)
 
     def deferred_seconds(self, resource: Resource) -> float:
-        """Return for how long the object that a worker has now is to change nothing."""
+        """Return for how many more seconds `defer` keeps this reconcile from changing lldap."""
         until = self._deferred.get((resource.kind, resource.key)) if self._deferred else None
         return 0.0 if until is None else max(0.0, until - self._clock.monotonic())
 
     def set_timer(self, resource: Resource, seconds: float) -> None:
-        """Reconcile the object before all others, in `seconds` at the latest.
+        """Enqueue the object at the highest priority after at most `seconds`.
 
-        An object has one timer, the earliest: each pass sets those that it still needs.
+        Only the earliest timer of an object is kept, so each reconcile must set the timers that it
+        still needs again.
         """
         self._timers.add_after((resource.kind, resource.key), min(seconds, LONGEST_TIMER_SECONDS))
 
     def set_expiry_timer(self, resource: Resource, *, overdue: bool = False) -> None:
-        """The same for spec.expiresAt; one that has passed counts only with `overdue`."""
+        """Set a timer for spec.expiresAt. A time in the past is ignored unless `overdue` is set."""
         expiry = expiry_of(resource)
         if expiry is not None:
             seconds = (expiry - self._clock.now()).total_seconds()
@@ -135,9 +162,10 @@ class Queues:
                 self.set_timer(resource, seconds)
 
     def get(self, *, wait: bool) -> Work | None:
-        """The next key, for which `done` is called later; None if there is none.
+        """Take the next key, or return None if none is available. The caller must call `done`.
 
-        With `wait` None comes only after a while, or when something has happened.
+        If `wait` is set and no key is available, block until a key may have become available. The
+        result is then still None, so the caller has to call again.
         """
         with self._condition:
             work = None if self._stopping else self._next()
@@ -150,15 +178,16 @@ class Queues:
             return work
 
     def done(self, work: Work, result: Result) -> None:
-        """Decide what becomes of the key: the whole of the retry rules.
+        """Release a key after its reconcile, and schedule a retry if the result asks for one.
 
-        | result | failures | comes back |
+        | result | the key's failure count | the key is enqueued again |
         |---|---|---|
-        | rate limited | counted | after the queue's back-off |
-        | requeue after | forgotten | after that time |
-        | done | forgotten | when something happens |
+        | `rate_limited` | grows | after the queue's back-off |
+        | `requeue_after` | is reset | after that time |
+        | neither | is reset | by the next event |
 
-        A failure that lasts loses its priority, so that it holds up nobody else.
+        A key that keeps failing is retried at a lower priority, so that it does not delay other
+        keys.
         """
         queue = self._queues[work.kind]
         is_quick = result.rate_limited and queue.num_requeues(work.key) < QUICK_RETRIES
@@ -176,11 +205,13 @@ class Queues:
         with self._condition:
             self._background -= not work.urgent
             was_stepped = work.clock_steps != self._clock_steps.count
-        if was_stepped:  # The reconcile may have computed its delays from the time before the step.
+        if was_stepped:
+            # The wall clock jumped forward during this reconcile, which may have computed its
+            # delays from the old time. Reconcile the key again.
             queue.add(work.key, work.priority)
 
     def stop(self) -> None:
-        """Give out no more keys."""
+        """Stop handing out keys, and wake all waiting workers."""
         with self._condition:
             self._stopping = True
             self._condition.notify_all()
@@ -217,33 +248,33 @@ class Queues:
         return few if hurry else max(1, self.workers - few)
 
     def _pause(self) -> float:
-        """Seconds until a delayed key is due, or more workers may take what nobody waits for."""
+        """Return how long an idle worker may sleep before a key could become available to it."""
         calm = self._hurry_until - self._clock.monotonic()
         dues = [queue.next_due() for queue in self._queues.values()]
         dues.append(self._timers.next_due())
         return min([calm if calm > 0 else IDLE_SECONDS, *(due for due in dues if due is not None)])
 
     def _wake(self) -> None:
-        """A key has become ready, or will earlier than any before."""
+        """Wake one worker, because a key is ready or the earliest deadline has moved closer."""
         with self._condition:
             self._condition.notify()
 
 
 class WorkerPool:
-    """Reconciles the keys that the queues give. Any number of threads call `step`."""
+    """Takes keys from the queues and reconciles them. Any number of threads may call `step`."""
 
     def __init__(self, queues: Queues, reconcilers: Mapping[str, Reconcile]) -> None:
-        """`reconcilers` take `namespace/name`, by kind."""
+        """Create the pool. `reconcilers` maps each kind to a function of `namespace/name`."""
         self._queues = queues
         self._reconcilers = reconcilers
 
     def step(self) -> float:
-        """Work on one key, or wait a while for one; 0 always."""
+        """Reconcile one key, or wait a while for one. Return 0 to be called again at once."""
         self.try_step(wait=True)
         return 0.0
 
     def try_step(self, *, wait: bool = False) -> bool:
-        """Work on one key if one is ready; False if not."""
+        """Reconcile one key if one is available, and return whether a key was reconciled."""
         work = self._queues.get(wait=wait)
         if work is not None:
             self._queues.done(work, self._reconcile(work))
@@ -252,6 +283,6 @@ class WorkerPool:
     def _reconcile(self, work: Work) -> Result:
         try:
             return self._reconcilers[work.kind](work.key)
-        except Exception as error:  # noqa: BLE001 - one object never ends a worker
+        except Exception as error:  # noqa: BLE001 - A failed reconcile must not end the worker.
             _LOG.exception("%s %s: a reconcile ended in an unexpected way", work.kind, work.key)
             return Result(rate_limited=True, error=error)

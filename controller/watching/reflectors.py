@@ -1,4 +1,4 @@
-"""Runs the operator's informers without a thread for each handler."""
+"""Runs the operator's informers so that the reflector threads call the handlers directly."""
 
 import threading
 from functools import partial
@@ -8,10 +8,11 @@ from informers import Registration, SharedInformer
 
 
 def run_reflectors(informer: SharedInformer, loops: Loops) -> None:
-    """Start the reflectors' threads, which also call the handlers.
+    """Start one thread for each reflector. These threads also call the event handlers.
 
-    The operator's handlers only queue keys, and most events are its own writes, which queue none.
-    Waking a thread for that costs more than the call. Use `run_informer` if a handler may block.
+    The operator's handlers only enqueue keys, and most events are its own writes, which enqueue
+    nothing. Waking a separate handler thread would cost more than the call itself. Use
+    `run_informer` instead if a handler may block.
     """
     for registration in informer.registrations:
         registration.on_pending(partial(_deliver, registration, threading.Lock()))
@@ -20,5 +21,6 @@ def run_reflectors(informer: SharedInformer, loops: Loops) -> None:
 
 
 def _deliver(registration: Registration, lock: threading.Lock) -> None:
-    with lock:  # Each namespace has its own reflector, and a handler takes one call at a time.
+    # Each watched namespace has its own reflector thread, but a handler is not thread-safe.
+    with lock:
         registration.step()
