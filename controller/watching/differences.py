@@ -206,7 +206,8 @@ class DifferenceHandler:
         if repeats == FREE_REPEATS:
             _LOG.warning(
                 "%s is changed in lldap each time that the operator has set it, so the operator "
-                "answers more slowly: look for a second operator or a script that manages it",
+                "now waits longer before it undoes the change: look for a second operator or a "
+                "script that manages it",
                 label,
             )
         doublings = min(repeats - FREE_REPEATS, 16)

@@ -181,7 +181,7 @@ def test_a_change_that_keeps_coming_back_is_answered_ever_later(bed, caplog):
             bed.set_email("bob", "other@example.org")
         bed.run(5, step=5)
     assert FREE_REPEATS < answers <= FREE_REPEATS + 6 + 3600 // 600
-    assert len([each for each in caplog.messages if "answers more slowly" in each]) == 1
+    assert len([each for each in caplog.messages if "waits longer before" in each]) == 1
 
 
 def test_changes_that_the_operator_leaves_alone_slow_nothing_down(bed):
