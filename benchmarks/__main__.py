@@ -1,7 +1,7 @@
-"""`python -m benchmarks PLAN`: measure, keep the results, list the targets.
+"""Run a plan of benchmarks, save the results, and print which targets are met.
 
 The plan `targets` also writes the manual's tables, but not with --only or --count, or after a
-failure. `python -m benchmarks page` measures nothing: it writes them from kept results.
+failure. `python -m benchmarks page` writes the tables from saved results without measuring.
 """
 
 import argparse
@@ -25,7 +25,7 @@ PAGE = "page"
 
 
 def main() -> None:
-    """The command line."""
+    """Run the plan that the command line names."""
     parser = argparse.ArgumentParser("benchmarks", description=__doc__)
     parser.add_argument("plan", choices=[*PLANS, PAGE])
     parser.add_argument("--count", type=int, help="so many objects instead of 1,000")
@@ -42,7 +42,8 @@ def main() -> None:
     file = arguments.results or ROOT / f"build/benchmarks/{name}{suffix}.json"
     failed = []
     if arguments.plan != PAGE:
-        for marker in ROOT.glob("*/__init__.py"):  # or the first contestant would pay for it
+        # Compile the packages now, or the first contestant's time would include compiling.
+        for marker in ROOT.glob("*/__init__.py"):
             if marker.parent.name not in {"tests", "hack"}:
                 compileall.compile_dir(marker.parent, quiet=1)
         failed = measure(_plan(arguments), file)
@@ -66,9 +67,9 @@ def _plan(arguments: argparse.Namespace) -> list[Contest]:
 
 
 def measure(plan: list[Contest], file: Path) -> list[str]:
-    """Keep each run as soon as it is done; returns the names of what failed.
+    """Run a plan, save each result at once, and return the names of the failed contests.
 
-    Each contest has new servers, so that what another left behind does not slow it down.
+    Each contest gets new servers, so that data from an earlier contest does not slow it down.
     """
     earlier = Kept.read(file) if file.exists() else Kept({}, [])
     failed, runs = list[str](), list[Run]()
@@ -86,7 +87,10 @@ def measure(plan: list[Contest], file: Path) -> list[str]:
 
 
 def _take_turns(servers: BenchmarkBed, contest: Contest) -> Iterator[Run]:
-    """Every other round goes backwards, so that nobody always has the cold servers."""
+    """Run the steps of a contest in rounds, and yield their results.
+
+    Every other round runs in reverse order, so that the same step does not always go first.
+    """
     steps = list(contest.steps.values())
     for _ in range(contest.repetitions):
         for step in steps:

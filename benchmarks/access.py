@@ -19,7 +19,7 @@ SCENARIO = "`access`, three groups each"
 
 
 def list_access(bed: BenchmarkBed, size: int) -> Iterator[Run]:
-    """List everything with a tenth of `size` users, and then with all."""
+    """Measure `access` with a tenth of `size` users, and then with `size` users."""
     bed.clean_lldap()
     namespace, there = bed.namespace(), 0
     groups = _seed_groups(bed, namespace)
@@ -37,7 +37,8 @@ def _seed_groups(bed: BenchmarkBed, namespace: str) -> list[Object]:
         made = [
             api.call("POST", collection(namespace, g["kind"]), g) for g in objects.groups(names)
         ]
-        with suppress(CallFailed):  # An earlier step has added it.
+        # The call fails if an earlier step has already added the attribute.
+        with suppress(CallFailed):
             lldap.graphql(
                 f'mutation {{ addUserAttribute(name: "{GRANTS_ATTRIBUTE}", attributeType: STRING, '
                 "isList: true, isVisible: false, isEditable: false) { ok } }"
@@ -51,7 +52,7 @@ def _seed_groups(bed: BenchmarkBed, namespace: str) -> list[Object]:
 
 
 def _seed_users(bed: BenchmarkBed, namespace: str, names: list[str], groups: list[Object]) -> None:
-    """Leave objects and lldap as the operator does, but without statuses, to save time."""
+    """Create objects and accounts as the operator would, but without statuses to save time."""
     group_names = [each["displayName"] for each in groups]
     record = {"name": GRANTS_ATTRIBUTE, "value": _record(namespace, groups)}
 

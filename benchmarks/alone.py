@@ -1,4 +1,7 @@
-"""One part of the operator's work and nothing else: `python -m benchmarks.alone WORK JOB`."""
+"""Baselines that do a single part of the operator's work.
+
+Run them as `python -m benchmarks.alone WORK JOB`.
+"""
 
 import os
 import sys
@@ -20,7 +23,7 @@ DIRECTORY = (
 
 
 def listing(job: Job) -> None:
-    """Read and parse what a starting operator has to read; print the seconds."""
+    """Read and parse the lists that the operator needs at startup, and print the times."""
     began, used = time.monotonic(), time.process_time()
     api = Connection(job.api, ca=job.ca, token=job.token)
     for kind in (*FINALIZERS, "Secret"):
@@ -32,9 +35,10 @@ def listing(job: Job) -> None:
 
 
 def stretching(job: Job) -> None:
-    """The key stretching that new passwords need, one thread a core.
+    """Run Argon2 once for each LldapUser, with one thread for each core.
 
-    The objects' status is written as it ends, so that it is seen as the operator's is.
+    Each LldapUser is then marked Ready, so that the same watch can time this baseline and the
+    operator.
     """
     cores = os.cpu_count() or 1
     stretch = Argon2(cores)

@@ -1,4 +1,4 @@
-"""HTTP with nothing around it: one kept-alive connection, one call at a time. One thread."""
+"""Minimal HTTP clients that keep one connection open. They are not thread-safe."""
 
 import contextlib
 import http.client
@@ -10,8 +10,10 @@ from urllib.parse import urlsplit
 
 import orjson
 
-CALL_SECONDS = 900.0  # lldap puts a plain list of 50,000 together for minutes
-Json = Any  # as it was parsed
+# The timeout is long because lldap needs minutes to list 50,000 accounts.
+CALL_SECONDS = 900.0
+# A parsed JSON value.
+Json = Any
 
 JSON = "application/json"
 JSON_PATCH = "application/json-patch+json"
@@ -20,11 +22,11 @@ APPLY = "application/apply-patch+yaml"
 
 
 class CallFailed(Exception):  # noqa: N818 - what happened
-    """An answer other than 2xx, or GraphQL errors."""
+    """The server responded with a status other than 2xx, or with GraphQL errors."""
 
 
 class Connection:
-    """One connection to one server; opened anew if the server closed it while it was idle."""
+    """An HTTP connection that reconnects if the server closed it while it was idle."""
 
     def __init__(self, url: str, *, ca: str = "", token: str = "") -> None:
         parts = urlsplit(url)
@@ -45,7 +47,7 @@ class Connection:
         self._headers["Authorization"] = f"Bearer {token}"
 
     def call(self, method: str, path: str, body: object = None, content_type: str = JSON) -> Json:
-        """The parsed answer."""
+        """Send a request and return the parsed response. Raise CallFailed if it is not 2xx."""
         answer = self.open(method, path, body, content_type)
         data = answer.read()
         if answer.status >= 300:
@@ -55,7 +57,7 @@ class Connection:
     def open(
         self, method: str, path: str, body: object = None, content_type: str = JSON
     ) -> http.client.HTTPResponse:
-        """The answer before its body was read."""
+        """Send a request and return the response without reading its body."""
         headers = self._headers | {"Accept": JSON}
         data = None
         if body is not None:
@@ -70,12 +72,12 @@ class Connection:
             return self._http.getresponse()
 
     def cut(self) -> None:
-        """End a read that waits in another thread. Any thread."""
+        """Shut down the socket, to interrupt a read that is blocked in another thread."""
         with contextlib.suppress(OSError):
             socket.socket.shutdown(self._http.sock, socket.SHUT_RDWR)
 
     def close(self) -> None:
-        """Close it."""
+        """Close the connection."""
         self._http.close()
 
     def __enter__(self) -> Self:
@@ -97,7 +99,7 @@ class LldapConnection(Connection):
         self.authorize(token)
 
     def graphql(self, query: str, variables: Mapping[str, object] | None = None) -> Json:
-        """The data of the answer."""
+        """Run a GraphQL query and return the `data` of the response."""
         body = {"query": query, "variables": variables or {}}
         answer = self.call("POST", "/api/graphql", body)
         if answer.get("errors"):
@@ -105,7 +107,10 @@ class LldapConnection(Connection):
         return answer["data"]
 
     def mutate_each(self, field: str, type_name: str, items: Iterable[object]) -> list[Json]:
-        """One request with the mutation `field` for each item, which it calls `$it`."""
+        """Run the mutation `field` for all items in one request, and return the results.
+
+        In `field`, `$it` stands for the item, whose GraphQL type is `type_name`.
+        """
         variables = {f"v{number}": item for number, item in enumerate(items)}
         declared = ", ".join(f"${name}: {type_name}" for name in variables)
         fields = " ".join(f"{name}: {field.replace('$it', '$' + name)}" for name in variables)

@@ -19,7 +19,8 @@ from benchmarks.objects import Job, Object, collection, in_parallel
 from sandbox.controlplane import ASSETS_VARIABLE, OPERATOR_NAMESPACE, ControlPlane, free_ports
 
 THREADS = 16
-BATCH = 100  # mutations in one request of a set-up
+# The number of mutations that the setup sends to lldap in one request.
+BATCH = 100
 MARK = "kubernetes-owner"
 GENERATED_PASSWORDS = "deploy/components/generated-passwords/right.yaml"
 CLUSTER_ROLE = "/apis/rbac.authorization.k8s.io/v1/clusterroles/lldap-operator"
@@ -27,7 +28,7 @@ BUILT_IN = ("lldap_admin", "lldap_password_manager", "lldap_strict_readonly")
 
 
 class BenchmarkBed:
-    """Where contestants run. One thread."""
+    """The API server and the lldap that a benchmark runs against, with helpers to fill them."""
 
     def __init__(self, plane: ControlPlane, server: Server, folder: Path) -> None:
         self.plane = plane
@@ -36,22 +37,23 @@ class BenchmarkBed:
         self.password = server.password
         (self.metrics_port,) = free_ports(1)
         self.folder = folder
-        self._token = ""  # a login costs lldap a key stretching
+        # The token is reused, because each login makes lldap run a slow password hash.
+        self._token = ""
         self._numbers = itertools.count(1)
         self._run = format(int(time.time()) % 10**6, "06d")
 
     def api(self) -> Connection:
-        """A connection to the API server as an administrator."""
+        """Return a new connection to the API server as an administrator."""
         return Connection(self.plane.url, ca=str(self.plane.ca_file), token=self.plane.admin.token)
 
     def directory(self) -> LldapConnection:
-        """A connection to lldap as its admin."""
+        """Return a new connection to lldap as its admin."""
         connection = LldapConnection(self.lldap, self.password, self._token)
         self._token = connection.token
         return connection
 
     def versions(self) -> dict[str, str]:
-        """Which servers these are."""
+        """Return the versions of the API server and lldap, for the results file."""
         with self.api() as api:
             version = api.call("GET", "/version")
         return {
@@ -60,19 +62,19 @@ class BenchmarkBed:
         }
 
     def names(self, count: int, what: str = "u") -> list[str]:
-        """New names, never used before in this run."""
+        """Return `count` unused names that start with the prefix `what`."""
         number = next(self._numbers)
         return [f"{what}{self._run}-{number}-{each}" for each in range(count)]
 
     def namespace(self) -> str:
-        """A new namespace."""
+        """Create a namespace and return its name."""
         name = f"bench-{self._run}-{next(self._numbers)}"
         with self.api() as api:
             api.call("POST", "/api/v1/namespaces", {"metadata": {"name": name}})
         return name
 
     def create(self, namespace: str, objects: list[Object]) -> None:
-        """Create them all."""
+        """Create the objects in the API server, in parallel."""
         in_parallel(
             self.api,
             objects,
@@ -80,7 +82,7 @@ class BenchmarkBed:
         )
 
     def job(self, work: str, namespace: str) -> Path:
-        """The file that tells a contestant what to do."""
+        """Write a file with a contestant's work and credentials, and return its path."""
         path = self.folder / f"job-{next(self._numbers)}.json"
         Job(
             work=work,
@@ -95,13 +97,13 @@ class BenchmarkBed:
         return path
 
     def log(self, name: str) -> Path:
-        """Where a contestant's output goes."""
+        """Return a new path for the output of a process."""
         return self.folder / f"{name}-{next(self._numbers)}.log"
 
     # --- lldap -----------------------------------------------------------------------------
 
     def clean_lldap(self) -> None:
-        """Only what a new lldap has, and the attribute of marks."""
+        """Delete all accounts and groups except the built-in ones, and add the owner attribute."""
         with self.directory() as lldap:
             found = lldap.graphql("{ users { id } groups { id displayName } }")
             users = [user["id"] for user in found["users"] if user["id"] != "admin"]
@@ -113,32 +115,33 @@ class BenchmarkBed:
                     f'mutation {{ add{target}Attribute(name: "{MARK}", attributeType: STRING, '
                     "isList: false, isVisible: false, isEditable: false) { ok } }"
                 )
-                with suppress(CallFailed):  # it is there
+                # The call fails if the attribute already exists.
+                with suppress(CallFailed):
                     lldap.graphql(mutation)
 
     def change_each(self, field: str, type_name: str, items: Sequence[object]) -> None:
-        """The mutation `field` with each of the items as `$it`."""
+        """Run the mutation `field` in batches, with `$it` standing for each item in turn."""
         with self.directory() as lldap:
             for start in range(0, len(items), BATCH):
                 lldap.mutate_each(field, type_name, items[start : start + BATCH])
 
     def create_accounts(self, names: list[str]) -> None:
-        """Accounts that no object stands for."""
+        """Create accounts directly in lldap, without LldapUsers."""
         users = [{"id": name, "email": f"{name}@example.org"} for name in names]
         self.change_each("createUser(user: $it) { id }", "CreateUserInput!", users)
 
     def delete_accounts(self, names: list[str]) -> None:
-        """Delete them in lldap."""
+        """Delete the named accounts directly in lldap."""
         self.change_each("deleteUser(userId: $it) { ok }", "String!", names)
 
     def create_groups(self, names: list[str]) -> None:
-        """Groups that no object stands for."""
+        """Create groups directly in lldap, without LldapGroups."""
         self.change_each("createGroup(name: $it) { id }", "String!", names)
 
 
 @contextmanager
 def bed() -> Iterator[BenchmarkBed]:
-    """Start the servers; they and their data end with the block."""
+    """Start the servers for a `with` block, and stop them when the block ends."""
     with ExitStack() as stack:
         folder = Path(tempfile.mkdtemp(prefix="benchmarks-"))
         stack.push(lambda kind, _error, _trace: _tidy(folder, failed=kind is not None))
@@ -153,7 +156,7 @@ def bed() -> Iterator[BenchmarkBed]:
 
 @contextmanager
 def another_cluster(first: BenchmarkBed, namespace: str) -> Iterator[BenchmarkBed]:
-    """Start an API server that has only this namespace, for the same lldap."""
+    """Start a second API server with `namespace`, and yield a bed that shares the first lldap."""
     folder = Path(tempfile.mkdtemp(dir=first.folder))
     with ControlPlane(Path(os.environ[ASSETS_VARIABLE])) as plane:
         made = BenchmarkBed(plane, first.server, folder)
@@ -164,7 +167,7 @@ def another_cluster(first: BenchmarkBed, namespace: str) -> Iterator[BenchmarkBe
 
 
 def _tidy(folder: Path, *, failed: bool) -> None:
-    """Remove the folder; after a failure all but the logs, which say why."""
+    """Remove the folder. After a failure, keep the logs and remove only the job files."""
     if not failed:
         shutil.rmtree(folder, ignore_errors=True)
         return
@@ -174,7 +177,7 @@ def _tidy(folder: Path, *, failed: bool) -> None:
 
 
 def _install(made: BenchmarkBed, roles: Path) -> None:
-    """CRDs, and the rights that the operator has in a cluster."""
+    """Install the CRDs and the RBAC permissions that the operator has in a cluster."""
     made.plane.install(ROOT / "deploy" / "crds")
     roles.mkdir()
     shipped = ROOT / "deploy" / "operator"

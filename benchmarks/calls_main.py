@@ -28,7 +28,10 @@ class CallCounter:
 
 
 def work(bed: Bed) -> None:
-    """Let the caches catch up after each turn of all workers, as they do in a real process."""
+    """Run the informers and workers in turns until the work queue has nothing ready.
+
+    The informer caches catch up after every WORKERS reconciles, as they would in a real process.
+    """
     is_busy = True
     while is_busy:
         for informer in bed.operator.all_informers:
@@ -47,7 +50,8 @@ def count_calls(users: int, groups: int) -> int:
     group_names = [f"group-{number}" for number in range(groups)]
     for name in group_names:
         bed.group(name)
-    bed.user("first", groups=group_names)  # It makes the operator add its attributes.
+    # The first user makes the operator add its attributes to lldap, which should not be counted.
+    bed.user("first", groups=group_names)
     bed.settle()
     names = [f"user-{number}" for number in range(users)]
     for name in names:

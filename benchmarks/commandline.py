@@ -39,7 +39,10 @@ def _cpu_seconds() -> float:
 
 
 def main() -> int:
-    """Print the medians; 1 if one misses the goal. The lines take turns, so load meets all."""
+    """Print the median CPU times, and return 1 if a command exceeds MAX_RATIO times `--help`.
+
+    The commands take turns, so that other load on the machine affects them equally.
+    """
     rounds = [[measure(*each) for each in LINES] for _ in range(REPETITIONS)]
     medians = [statistics.median(each) for each in zip(*rounds, strict=True)]
     for (entry, line), seconds in zip(LINES, medians, strict=True):

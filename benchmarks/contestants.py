@@ -1,4 +1,4 @@
-"""Who is measured: the operator, the floor in two languages, a kopf operator; each a process."""
+"""Start and observe the measured processes: the operator, kopf and the bare-call baselines."""
 
 import os
 import re
@@ -21,17 +21,20 @@ from benchmarks.watch import Sample
 
 TICKS = os.sysconf("SC_CLK_TCK")
 STOP_SECONDS = 40.0
-QUIET_SECONDS = 1.0  # so long without work is idle
+# A process counts as idle after this many seconds of using almost no CPU.
+QUIET_SECONDS = 1.0
 POLL_SECONDS = 0.1
-LEAST_CPU = 0.2  # seconds: an idle operator has used 0.5 when it is up
+# A process that has used fewer CPU seconds than this is still starting. The operator needs about
+# 0.5 seconds to start.
+LEAST_CPU = 0.2
 CALLS = "lldap_operator_lldap_calls_total"
 MIB = 2**20
 BYTE_CODE = {"PYTHONDONTWRITEBYTECODE": ""}
-"""Compiling at each start, as with that variable set, takes 6 MiB and a second."""
+"""Allows cached bytecode. Compiling at each start would add 6 MiB and a second."""
 
 
 def cpu_seconds(pid: int | None) -> float:
-    """Of all threads, user and system; 0 of a process that is not known."""
+    """Return the user and system CPU seconds of a process, or 0 if it does not exist."""
     try:
         text = Path(f"/proc/{pid}/stat").read_text(encoding="ascii")
     except OSError:
@@ -41,7 +44,7 @@ def cpu_seconds(pid: int | None) -> float:
 
 
 class Process:
-    """One contestant's process. Ends with its context."""
+    """A measured child process, which is stopped when its `with` block ends."""
 
     def __init__(
         self,
@@ -69,7 +72,7 @@ class Process:
         self.stop()
 
     def stop(self) -> None:
-        """Ask it to end; kill it if it does not."""
+        """Send SIGTERM to the process, and kill it if it has not exited after STOP_SECONDS."""
         if self._process.poll() is not None:
             return
         self._process.send_signal(signal.SIGTERM)
@@ -80,30 +83,30 @@ class Process:
             self._process.wait()
 
     def wait(self, seconds: float) -> None:
-        """Until it ends by itself."""
+        """Wait until the process exits, and raise RuntimeError if it failed."""
         if self._process.wait(seconds):
             raise RuntimeError(f"it failed: see {self.log}")
 
     def check(self) -> None:
-        """Raise RuntimeError if it has failed."""
+        """Raise RuntimeError if the process has exited with an error."""
         if self._process.poll():
             raise RuntimeError(f"it failed: see {self.log}")
 
     @property
     def ended(self) -> bool:
-        """Whether it ended by itself."""
+        """Whether the process has exited."""
         return self._process.poll() is not None
 
     def sample(self) -> Sample:
-        """Now."""
+        """Return the current time and the CPU seconds that the process has used."""
         return Sample(time.monotonic(), self.cpu())
 
     def cpu(self) -> float:
-        """Seconds of CPU, of all threads, user and system."""
+        """Return the user and system CPU seconds of all threads of the process."""
         return cpu_seconds(self.pid)
 
     def memory(self, field: str = "VmHWM") -> float:
-        """MiB: `VmHWM` is the most that was resident, `VmRSS` what is now."""
+        """Return the resident memory in MiB: the peak for `VmHWM`, or the current for `VmRSS`."""
         try:
             lines = Path(f"/proc/{self.pid}/status").read_text(encoding="ascii").splitlines()
         except OSError:
@@ -112,7 +115,10 @@ class Process:
         return int(found[0]) * 1024 / MIB if found else 0.0
 
     def wait_until_idle(self, seconds: float, least: float = LEAST_CPU) -> Sample:
-        """The moment from which it used no CPU to speak of, after `least` seconds of it."""
+        """Wait until the process is idle, and return a sample from the start of the idle period.
+
+        The process does not count as idle before it has used `least` CPU seconds.
+        """
         deadline = time.monotonic() + seconds
         quiet = self.sample()
         while True:
@@ -127,10 +133,10 @@ class Process:
 
 
 Start = Callable[[BenchmarkBed, str, str], Process]
-"""Takes the bed, the namespace and the work."""
+"""A function that starts a measured process, given the bed, the namespace and the kind of work."""
 
 IMAGE = {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1:glibc.malloc.mmap_threshold=131072"}
-"""Of the environment that the image sets, what has to do with speed."""
+"""The environment variables of the operator's image that affect speed."""
 
 _NOTHING: Mapping[str, str] = MappingProxyType({})
 _SERIES = re.compile(r"^(\w+)(\{[^}]*\})? (\S+)$", re.MULTILINE)
@@ -139,7 +145,7 @@ _SERIES = re.compile(r"^(\w+)(\{[^}]*\})? (\S+)$", re.MULTILINE)
 def operator(
     bed: BenchmarkBed, namespace: str, _work: str, options: Sequence[str] = (), tree: Path = ROOT
 ) -> Process:
-    """The product, as it is shipped but for leader election and what puts deletions off."""
+    """Start the operator without leader election, a deletion rate limit or the recycle bin."""
     command = [
         sys.executable,
         "-P",  # The packages come from `tree`.
@@ -163,12 +169,12 @@ def operator(
 
 
 def released_operator(bed: BenchmarkBed, namespace: str, work: str) -> Process:
-    """The last release, with the same options and the same service account."""
+    """Start the last release of the operator, with the same options and service account."""
     return operator(bed, namespace, work, tree=release.checkout())
 
 
 def _mount_service_account(bed: BenchmarkBed) -> dict[str, str]:
-    """Write the files that a Pod has; returns its variables."""
+    """Write a Pod's service account files, and return the environment variables to use them."""
     folder, server = bed.plane.folder / "serviceaccount", urlsplit(bed.plane.url)
     folder.mkdir(mode=0o700, exist_ok=True)
     (folder / "token").write_text(bed.plane.operator.token)
@@ -184,36 +190,37 @@ def _mount_service_account(bed: BenchmarkBed) -> dict[str, str]:
 def module(
     bed: BenchmarkBed, name: str, *arguments: str, environment: Mapping[str, str] = _NOTHING
 ) -> Process:
-    """A program of this package."""
+    """Start the module `benchmarks.<name>` as a process."""
     command = [sys.executable, "-m", f"benchmarks.{name}", *arguments]
     return Process(command, bed.log(name), {"PYTHONPATH": str(ROOT), **environment})
 
 
 def floor(bed: BenchmarkBed, namespace: str, work: str) -> Process:
-    """Bare Python threads."""
+    """Start the baseline that makes only the necessary calls from Python threads."""
     return module(bed, "floor", str(bed.job(work, namespace)))
 
 
 def argon2(bed: BenchmarkBed, namespace: str, work: str) -> Process:
-    """Only the key stretching of passwords, on all cores."""
+    """Start the baseline that only hashes passwords with Argon2, on all cores."""
     return module(bed, "alone", "stretching", str(bed.job(work, namespace)))
 
 
 def argon2_as_in_the_image(bed: BenchmarkBed, namespace: str, work: str) -> Process:
-    """The same with the operator's environment."""
+    """Start the Argon2 baseline with the memory allocator settings of the operator's image."""
     job = str(bed.job(work, namespace))
     return module(bed, "alone", "stretching", job, environment=IMAGE)
 
 
 def go_floor(bed: BenchmarkBed, namespace: str, work: str) -> Process:
-    """Bare Go routines."""
+    """Start the baseline that makes only the necessary calls from goroutines."""
     return Process([str(built_go_floor(bed.folder)), str(bed.job(work, namespace))], bed.log("go"))
 
 
 def kopf(bed: BenchmarkBed, namespace: str, work: str) -> Process:
-    """A kopf operator that does the same job."""
+    """Start a kopf operator that does the same job."""
     environment = {
-        # It lists namespaces and CRDs, which the operator has no right to.
+        # kopf runs as an administrator, because it lists namespaces and CRDs, which the operator's
+        # service account may not do.
         "KUBECONFIG": str(bed.plane.write_kubeconfig(bed.plane.admin)),
         "BENCH_JOB": str(bed.job(work, namespace)),
     }
@@ -223,7 +230,7 @@ def kopf(bed: BenchmarkBed, namespace: str, work: str) -> Process:
 
 
 def built_go_floor(folder: Path) -> Path:
-    """The Go program, built once a run."""
+    """Return the path of the Go baseline, and build it if `folder` does not have it yet."""
     program = folder / "floor-go"
     if not program.exists():
         source = ROOT / "benchmarks" / "floor-go"
@@ -232,24 +239,24 @@ def built_go_floor(folder: Path) -> Path:
 
 
 def metrics(bed: BenchmarkBed) -> dict[str, float]:
-    """The operator's own numbers: series to value."""
+    """Return the operator's Prometheus metrics, as a value for each series."""
     with Connection(f"http://127.0.0.1:{bed.metrics_port}") as connection:
         return read_metrics(connection)
 
 
 def count_calls(found: dict[str, float], operation: str) -> int:
-    """How often that operation of lldap succeeded."""
+    """Return how many calls of an lldap operation succeeded, according to the metrics."""
     return int(found.get(f'{CALLS}{{operation="{operation}",outcome="ok"}}', 0))
 
 
 def read_metrics(connection: Connection) -> dict[str, float]:
-    """Any server's numbers: series to value."""
+    """Return a server's Prometheus metrics, as a value for each series."""
     text = connection.open("GET", "/metrics").read().decode()
     return {f"{name}{labels}": float(value) for name, labels, value in _SERIES.findall(text)}
 
 
 def total(found: dict[str, float], name: str, *but: str) -> int:
-    """The sum of a family's series, without those that hold one of `but`."""
+    """Return the sum of a metric's series, leaving out series that contain a word of `but`."""
     return int(
         sum(
             value

@@ -1,7 +1,7 @@
-"""The floor: bare threads that make only the needed calls, each on its own two connections.
+"""The floor: a baseline whose threads make only the necessary calls to the two servers.
 
-It knows nothing of failures, of other writers or of what changes later. It says what the servers
-and Python allow at most.
+It handles no failures, concurrent writers or later changes, so it shows the best speed that the
+servers and Python allow.
 """
 
 import signal
@@ -36,7 +36,7 @@ GROUPS = "{ groups { id uuid displayName } }"
 
 
 class Worker:
-    """One thread's connections and its part of the work. One thread."""
+    """One thread's connections to the API server and lldap, and the calls for each kind."""
 
     def __init__(self, job: Job, token: str, shared: "Shared") -> None:
         self._job = job
@@ -45,12 +45,12 @@ class Worker:
         self._shared = shared
 
     def close(self) -> None:
-        """Close them."""
+        """Close both connections."""
         self._api.close()
         self._lldap.close()
 
     def user(self, obj: Object) -> None:
-        """Finalizer, account, each of spec.groups, status."""
+        """Add the finalizer, create the account, join `spec.groups`, and write the status."""
         version = self._add_finalizer(obj)
         spec = obj["spec"]
         user = {
@@ -65,7 +65,7 @@ class Worker:
         self._apply_status(obj, version, userId=made["id"], uuid=made["uuid"], origin="Created")
 
     def group(self, obj: Object) -> None:
-        """Finalizer, group, status."""
+        """Add the finalizer, create the group in lldap, and write the status."""
         version = self._add_finalizer(obj)
         name = obj["spec"]["displayName"]
         owner_attr = {"name": "kubernetes-owner", "value": [parse_owner(obj)]}
@@ -75,11 +75,11 @@ class Worker:
         self._apply_status(obj, version, groupId=made["id"], uuid=made["uuid"], origin="Created")
 
     def membership(self, obj: Object) -> None:
-        """Finalizer, edge, status."""
+        """Add the finalizer, add the account to the group, and write the status."""
         self._add_member(obj, self._add_finalizer(obj))
 
     def _join(self, user: Object, group: str) -> None:
-        """An LldapMembership that has its finalizer from the start, edge, status."""
+        """Create an LldapMembership with its finalizer, add the member, and write the status."""
         (obj,) = memberships([user["spec"]["username"]], [group])
         owner = {"apiVersion": API_VERSION, "kind": user["kind"], "controller": True}
         owner |= {key: user["metadata"][key] for key in ("name", "uid")}
@@ -95,12 +95,12 @@ class Worker:
         self._apply_status(obj, version, **edge)
 
     def deleted_user(self, obj: Object) -> None:
-        """Account, finalizer."""
+        """Delete the account in lldap, and remove the LldapUser's finalizer."""
         self._lldap.graphql(DELETE_USER, {"user": obj["spec"]["username"]})
         self._remove_finalizer(obj)
 
     def say_ready(self, obj: Object) -> None:
-        """Only the status."""
+        """Write a Ready status without changing lldap."""
         self._apply_status(obj, obj["metadata"]["resourceVersion"])
 
     def _path(self, obj: Object) -> str:
@@ -140,7 +140,7 @@ class Worker:
 
 
 class Shared:
-    """What all threads look at: the groups of lldap."""
+    """The groups in lldap by display name, shared by all threads."""
 
     def __init__(self, lldap: LldapConnection) -> None:
         self.groups: dict[str, Object] = {}
@@ -148,7 +148,7 @@ class Shared:
             self.note(group)
 
     def note(self, group: Object) -> None:
-        """One more; each group is noted by one thread, before others ask for it."""
+        """Remember a group. No lock is needed, because groups are created before their members."""
         self.groups[group["displayName"]] = group
 
 
@@ -167,7 +167,7 @@ _WORK: dict[str, dict[str, Do]] = {
 
 
 def run(job: Job) -> None:
-    """List what there is, then do all of it, one kind after the other."""
+    """List the job's objects, and then process them, one kind after the other."""
     api = Connection(job.api, ca=job.ca, token=job.token)
     lldap = LldapConnection(job.lldap, job.lldap_password)
     kinds = _WORK[job.work]
@@ -181,4 +181,5 @@ def run(job: Job) -> None:
 
 if __name__ == "__main__":
     run(Job.read(Path(sys.argv[1])))
-    signal.pause()  # the kernel tells the memory only of a process that lives
+    # Stay alive, because /proc reports the peak memory only of a running process.
+    signal.pause()

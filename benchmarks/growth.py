@@ -1,4 +1,4 @@
-"""Work whose cost could grow faster than the job."""
+"""Scenarios that check whether costs grow faster than the number of objects."""
 
 import statistics
 import time
@@ -23,13 +23,16 @@ RESTART = "large restart"
 
 TIMEOUT_SECONDS = 300.0
 WAITERS = 25
-APART_SECONDS = 0.4  # less than the time for which urgent work holds back the rest
-BACKLOG = 1_000  # users with passwords: enough to outlast the samples
+# Waiting memberships are created this far apart, which is less than the time for which urgent work
+# delays background work.
+APART_SECONDS = 0.4
+# This many users with passwords keep the operator busy until all samples are taken.
+BACKLOG = 1_000
 SAMPLES, SAMPLE_SECONDS = 20, 0.25
 
 
 def restart(bed: BenchmarkBed, size: int) -> Iterator[Run]:
-    """With a fifth of the users, then with all."""
+    """Measure a restart with a fifth of `size` existing users, and then with `size` users."""
     bed.clean_lldap()
     namespace, there = bed.namespace(), 0
     with contestants.operator(bed, namespace, "users") as process:
@@ -42,7 +45,10 @@ def restart(bed: BenchmarkBed, size: int) -> Iterator[Run]:
 
 
 def exact_members(bed: BenchmarkBed, size: int) -> Iterator[Run]:
-    """Users with three groups were put into a fourth by hand: a tenth of `size`, then all."""
+    """Measure how `exactMembers` removes members that were added directly in lldap.
+
+    The scenario runs with a tenth of `size` users, and then with `size` users.
+    """
     for count in (max(1, size // 10), size):
         yield Run(EXACT_MEMBERS, "operator", count, _remove_strangers(bed, count))
 
@@ -55,7 +61,8 @@ def _remove_strangers(bed: BenchmarkBed, size: int) -> dict[str, float]:
         bed.change_each(f"addUserToGroup(userId: $it, groupId: {group}) {{ ok }}", "String!", names)
         began, lldap_began = process.sample(), cpu_seconds(bed.server.pid)
         _edit_group(bed, namespace, exact, exactMembers=True)
-        time.sleep(PATIENCE_SECONDS)  # asking meanwhile would cost CPU time on both sides
+        # Sleep instead of polling, which would add to the measured CPU time.
+        time.sleep(PATIENCE_SECONDS)
         while True:
             ended = process.wait_until_idle(TIMEOUT_SECONDS)
             lldap_cpu = cpu_seconds(bed.server.pid) - lldap_began
@@ -67,7 +74,7 @@ def _remove_strangers(bed: BenchmarkBed, size: int) -> dict[str, float]:
 
 
 def reused_name(bed: BenchmarkBed, size: int) -> Iterator[Run]:
-    """A group is renamed and a new one takes its name: the memberships move there."""
+    """Measure how memberships move to a new group that takes the name of a renamed group."""
     namespace, names, (name, other) = bed.namespace(), bed.names(size), bed.names(2, "g")
     declared = objects.groups([name]) + objects.users(names) + objects.memberships(names, [name])
     with settle(bed, namespace, declared, memberships=size) as process:
@@ -93,7 +100,7 @@ def reused_name(bed: BenchmarkBed, size: int) -> Iterator[Run]:
 
 
 def _count_lists(bed: BenchmarkBed) -> dict[str, float]:
-    """Those of memberships as the API server counts them."""
+    """Return the number of list requests so far, for LldapMemberships and for lldap."""
     with bed.api() as api:
         served = contestants.read_metrics(api)
     words = ("apiserver_request_total{", 'resource="lldapmemberships"', 'verb="LIST"')
@@ -107,9 +114,9 @@ def _count_lists(bed: BenchmarkBed) -> dict[str, float]:
 
 
 def waiting_memberships(bed: BenchmarkBed, size: int) -> Iterator[Run]:
-    """The backlog of a start: alone, then while memberships wait for a missing group.
+    """Measure startup work with and without LldapMemberships that wait for a missing group.
 
-    A resync would not do as background work: it makes all retries fall on one moment.
+    A resync is not suitable as background work, because it makes all retries happen at once.
     """
     for count in (0, WAITERS):
         bed.clean_lldap()
@@ -123,7 +130,8 @@ def waiting_memberships(bed: BenchmarkBed, size: int) -> Iterator[Run]:
             for membership in objects.memberships(list(seen.done)[:count], ["missing"]):
                 bed.create(namespace, [membership])
                 time.sleep(APART_SECONDS)
-            time.sleep(1.0)  # their creation was urgent, and rightly so
+            # New LldapMemberships are rightly reconciled first, so let that finish.
+            time.sleep(1.0)
             values = _sample_workers(bed, seen)
             if len(seen.done) == size:
                 raise RuntimeError("the backlog ended before the samples did")
@@ -149,7 +157,10 @@ def settle(
     memberships: int = 0,
     users: int = 0,
 ) -> Iterator[Process]:
-    """An operator that is idle after so many memberships, or else users, became Ready."""
+    """Create the objects, start the operator, and yield its process once it is idle.
+
+    Wait until `memberships` LldapMemberships are Ready or, if that is 0, `users` LldapUsers.
+    """
     bed.clean_lldap()
     bed.create(namespace, declared)
     kind = "LldapMembership" if memberships else "LldapUser"

@@ -28,7 +28,8 @@ LOG = "idle, 82 users in 64 groups"
 SENT, LOGINS, LOGGED = "MB from lldap a day", "refused logins a day", "MB of lldap's log a day"
 UNDONE = "seconds until a new group or address is undone"
 
-DAY_SECONDS, SAMPLE_SECONDS = 86_400, 1_200  # The sample has two resyncs.
+# The sampled period is long enough for two resyncs.
+DAY_SECONDS, SAMPLE_SECONDS = 86_400, 1_200
 LOG_USERS, LOG_GROUPS, GROUPS_OF_USER = 82, 64, 5
 
 
@@ -71,7 +72,7 @@ def _daily_megabytes(sampled: int) -> float:
 
 
 def sent_bytes(bed: BenchmarkBed, size: int) -> Iterator[Run]:
-    """Rest beside `size` people with photos."""
+    """Measure the bytes that lldap sends to an idle operator when `size` people have photos."""
     bed.clean_lldap()
     bed.create_accounts(names := bed.names(size))
     photos.upload(bed, names, 480_000)
@@ -82,7 +83,7 @@ def sent_bytes(bed: BenchmarkBed, size: int) -> Iterator[Run]:
 
 
 def disabled_people(bed: BenchmarkBed, size: int) -> Iterator[Run]:
-    """Rest beside `size` disabled people with photos, then change two of them in lldap."""
+    """Measure idle traffic with `size` disabled accounts with photos, and then two repairs."""
     bed.clean_lldap()
     bed.create_accounts(names := bed.names(size))
     photos.upload(bed, names, 480_000)
@@ -101,7 +102,10 @@ def disabled_people(bed: BenchmarkBed, size: int) -> Iterator[Run]:
 
 
 def _time_repairs(stepped: SteppedBed, lldap: LldapConnection, names: list[str]) -> int:
-    """Return the slower one. The second change comes just after the poll that found the first."""
+    """Make two changes in lldap, and return the seconds that the slower repair took.
+
+    The second change is made just after the poll that found the first change.
+    """
     query, seconds = "{ users { email groups { id } } }", []
     wanted = lldap.graphql(query)
     family = stepped.operator.mirror.group_by_name("family").id
@@ -119,7 +123,7 @@ def _time_repairs(stepped: SteppedBed, lldap: LldapConnection, names: list[str])
 
 
 def refused_logins(bed: BenchmarkBed, size: int) -> Iterator[Run]:
-    """Try a wrong password for a whole day."""
+    """Count the logins that lldap refuses in a day when the operator has a wrong password."""
     with _operator(bed.lldap, "not the password") as (stepped, transport):
         end = stepped.clock.monotonic() + DAY_SECONDS
         while stepped.clock.monotonic() < end:
@@ -130,7 +134,7 @@ def refused_logins(bed: BenchmarkBed, size: int) -> Iterator[Run]:
 
 
 def log_growth(bed: BenchmarkBed, size: int) -> Iterator[Run]:
-    """Rest beside an lldap of its own for each setting."""
+    """Measure how fast lldap's log grows with an idle operator, on a new lldap for each setting."""
     for setting, is_verbose, options in (
         ("operator", False, {}),
         ("verbose lldap", True, {}),

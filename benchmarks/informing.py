@@ -1,6 +1,7 @@
-"""One informer alone in a process: this project's or the kubernetes package's own. On Secrets.
+"""Run a Secret informer from this project or from the kubernetes package as a process.
 
-It prints a line when it has the whole list, and one when every object was updated once.
+The process prints a line when it starts, when it has listed all Secrets, and when it has seen an
+update for each Secret.
 """
 
 import random
@@ -21,7 +22,7 @@ from informers import ApiClientTransport, ListWatch, RestClient, SharedInformer
 
 
 def tell(what: str) -> None:
-    """A line for who measures."""
+    """Print a stage and the CPU time so far, for the benchmark that started this process."""
     print(orjson.dumps({"what": what, "cpu": time.process_time()}).decode(), flush=True)
 
 
@@ -47,7 +48,7 @@ class Counter:
 
 
 def ours(api: client.ApiClient, namespace: str, counter: Counter) -> None:
-    """This project's."""
+    """Start this project's informer, and wait until it has synced."""
     rest = RestClient(ApiClientTransport(api, user_agent="benchmark"), call_seconds=60)
     source = ListWatch(rest, collection(namespace, "Secret"))
     rng = random.Random(1)
@@ -65,7 +66,7 @@ def _loop(step: Callable[[], float]) -> None:
 
 
 def kubernetes(api: client.ApiClient, namespace: str, counter: Counter) -> None:
-    """The kubernetes package's."""
+    """Start the kubernetes package's informer, and wait until it has listed all Secrets."""
     made = KubernetesInformer(client.CoreV1Api(api).list_namespaced_secret, namespace=namespace)
     made.add_event_handler(MODIFIED, lambda obj: counter.on_update(None, obj))
     made.start()
@@ -74,7 +75,7 @@ def kubernetes(api: client.ApiClient, namespace: str, counter: Counter) -> None:
 
 
 def main(whose: str, job: Job, expected: int) -> None:
-    """Have everything, then see every object updated."""
+    """Start an informer, and wait until it has seen `expected` updates."""
     configuration = client.Configuration()
     configuration.host = job.api
     configuration.ssl_ca_cert = job.ca

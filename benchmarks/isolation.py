@@ -19,7 +19,7 @@ INFORMING_SECONDS = 300.0
 
 
 def queue(_bed: BenchmarkBed, size: int) -> Iterator[Run]:
-    """Add, take, done and forget of `size` keys, in one thread."""
+    """Measure how fast one thread adds `size` keys to the work queue and then processes them."""
     made = RateLimitingQueue[str](clock=SystemClock(), limiter=ItemExponential())
     keys = [f"namespace/name-{number}" for number in range(size)]
     began = time.process_time()
@@ -38,7 +38,7 @@ def queue(_bed: BenchmarkBed, size: int) -> Iterator[Run]:
 
 
 def informer(bed: BenchmarkBed, size: int) -> Iterator[Run]:
-    """List `size` Secrets, then see each of them change, beside the kubernetes package's own."""
+    """Measure our informer and the kubernetes package's on a list and updates of `size` Secrets."""
     namespace = bed.namespace()
     bed.create(namespace, objects.secrets(bed.names(size)))
     for whose in ("informers", "kubernetes package"):
@@ -52,7 +52,8 @@ def informer(bed: BenchmarkBed, size: int) -> Iterator[Run]:
                 "listed objects a CPU second": size / (at["listed"]["cpu"] - at["started"]["cpu"]),
                 "events a CPU second": size / (at["updated"]["cpu"] - at["listed"]["cpu"]),
             }
-            if memory := process.memory():  # not known of one that has ended meanwhile
+            # The peak memory is unknown if the process has already exited.
+            if memory := process.memory():
                 values["peak MiB"] = memory
         yield Run("informer alone", whose, size, values)
 

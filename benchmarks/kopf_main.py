@@ -1,4 +1,4 @@
-"""`kopf` as where the kubernetes package is not installed: it would load it only to log in."""
+"""Run kopf without the kubernetes package, which kopf would import only to log in."""
 
 import runpy
 import sys

@@ -30,7 +30,7 @@ MEMBERSHIPS = (GROUP, VERSION, PLURALS["LldapMembership"])
 
 
 class ObservedGeneration(kopf.DiffBaseStorage):
-    """Handled is what has a status for its generation."""
+    """A diff base that treats an object as handled if its status has the current generation."""
 
     def fetch(self, *, body: kopf.Body) -> Any:
         observed = body.get("status", {}).get("observedGeneration")
@@ -39,11 +39,11 @@ class ObservedGeneration(kopf.DiffBaseStorage):
         return self.build(body=body) if observed == body["metadata"]["generation"] else {}
 
     def store(self, *, body: kopf.Body, patch: kopf.Patch, essence: Any) -> None:
-        """The handler's own status says it."""
+        """Store nothing, because the handler already writes `status.observedGeneration`."""
 
 
 class Lldap:
-    """The calls to lldap, with as many connections as the others have."""
+    """An lldap client with as many connections as the other measured programs have threads."""
 
     def __init__(self) -> None:
         self.session = aiohttp.ClientSession(connector=aiohttp.TCPConnector(limit=JOB.threads))
@@ -51,7 +51,7 @@ class Lldap:
         self._there: dict[str, asyncio.Event] = {}
 
     def there(self, name: str) -> asyncio.Event:
-        """Set when that user or group of this run is in lldap: who waits writes nothing."""
+        """Return an event that is set once the named account or group exists in lldap."""
         return self._there.setdefault(name, asyncio.Event())
 
     async def login(self) -> None:
@@ -78,8 +78,11 @@ async def start(settings: kopf.OperatorSettings, memo: kopf.Memo, **_: Any) -> N
     settings.posting.enabled = False
     settings.scanning.disabled = True
     settings.queueing.worker_limit = JOB.threads
-    settings.queueing.idle_timeout = 0.001  # an idle worker counts against the limit
-    if JOB.work == "deletions":  # a worker would wait 5 s after each; elsewhere that saves memory
+    # Idle workers exit at once, because they count against the worker limit.
+    settings.queueing.idle_timeout = 0.001
+    # A worker would wait 5 seconds after each deletion. In the other scenarios, that wait saves
+    # memory.
+    if JOB.work == "deletions":
         settings.persistence.consistency_timeout = 0
     memo.lldap = Lldap()
     await memo.lldap.login()
@@ -130,7 +133,7 @@ async def add_member(body: Any, spec: Any, patch: Any, memo: kopf.Memo, **_: Any
 
 @kopf.on.delete(*GROUPS_OF_LLDAP)
 async def delete_group(status: Any, memo: kopf.Memo, **_: Any) -> None:
-    """Without a handler of deletions there would be no finalizer."""
+    """Delete the group in lldap. kopf adds a finalizer only if such a handler exists."""
     await memo.lldap.graphql(DELETE_GROUP, {"group": status["groupId"]})
 
 

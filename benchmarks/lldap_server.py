@@ -1,4 +1,4 @@
-"""The lldap of a run: one that is given by URL, a real one that is started, or the sandbox's."""
+"""Provide lldap for a benchmark: an existing server, a new real one, or the sandbox's."""
 
 import os
 import subprocess
@@ -19,13 +19,14 @@ LLDAP_URL = "BENCH_LLDAP_URL"
 LLDAP_PASSWORD = "BENCH_LLDAP_PASSWORD"
 LLDAP_SERVERS = "LLDAP_SERVERS"
 VERSION = "0.6.3"
-TEST_PASSWORD = "admin-password-1"  # as LLDAP_SERVERS/run sets it
+# The script `run` in the folder LLDAP_SERVERS sets this admin password.
+TEST_PASSWORD = "admin-password-1"
 START_SECONDS = 60.0
 
 
 @dataclass(frozen=True, slots=True)
 class Server:
-    """`pid` is known only of one that was started here."""
+    """A running lldap. `pid` is None if the benchmark did not start the server."""
 
     description: str
     url: str
@@ -34,7 +35,7 @@ class Server:
 
 
 def start_lldap(folder: Path) -> AbstractContextManager[Server]:
-    """The one that the environment asks for."""
+    """Use the lldap at BENCH_LLDAP_URL, or start one from LLDAP_SERVERS or else the sandbox."""
     if url := os.environ.get(LLDAP_URL):
         password = os.environ.get(LLDAP_PASSWORD, "")
         return nullcontext(Server(f"the one at {LLDAP_URL}", url.rstrip("/"), password))
@@ -56,7 +57,8 @@ def _start_real(servers: Path, log: Path = Path(os.devnull), **settings: str) ->
     url = f"http://127.0.0.1:{ports[0]}"
     with tempfile.TemporaryDirectory(dir="/dev/shm") as folder, log.open("wb") as output:
         command = [str(servers / "run"), VERSION, folder, *map(str, ports)]
-        environment = {"PATH": os.environ["PATH"], **settings}  # lldap reads every LLDAP_ variable
+        # Do not pass on our environment, because lldap reads every LLDAP_ variable.
+        environment = {"PATH": os.environ["PATH"], **settings}
         with subprocess.Popen(command, stdout=output, env=environment) as server:
             try:
                 _wait_until_healthy(url)

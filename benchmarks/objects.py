@@ -1,4 +1,4 @@
-"""The objects of a run, how they get into the API server, and what a contestant has to do."""
+"""Build the Kubernetes objects of a benchmark, and describe a measured program's job."""
 
 import itertools
 from collections.abc import Callable, Iterable, Sequence
@@ -23,7 +23,7 @@ Object = dict[str, Any]
 
 
 class Closable(Protocol):
-    """What `in_parallel` gives to each thread."""
+    """A connection that `in_parallel` opens for each thread and closes at the end."""
 
     def close(self) -> None: ...
 
@@ -39,7 +39,7 @@ CLUSTER = "benchmark"
 
 @dataclass(frozen=True, slots=True)
 class Job:
-    """One run of one contestant. Read from a file, which holds secrets of the test servers."""
+    """The work and server credentials that a measured program reads from a file."""
 
     work: str
     api: str
@@ -51,31 +51,31 @@ class Job:
     threads: int
 
     def write(self, path: Path) -> None:
-        """Write it for `read`."""
+        """Write the job to a file that only the current user can read."""
         path.touch(mode=0o600)
         path.write_bytes(orjson.dumps(asdict(self)))
 
     @classmethod
     def read(cls, path: Path) -> "Job":
-        """What `write` wrote."""
+        """Read a job from a file."""
         return cls(**orjson.loads(path.read_bytes()))
 
 
 def collection(namespace: str, kind: str) -> str:
-    """The path of all objects of a kind."""
+    """Return the API path for the objects of a kind in a namespace."""
     base = "/api/v1" if kind == "Secret" else f"/apis/{API_VERSION}"
     return f"{base}/namespaces/{namespace}/{PLURALS[kind]}"
 
 
 def parse_owner(obj: Object) -> str:
-    """The operator's own mark, for a cluster called `benchmark`."""
+    """Return the value of the owner attribute that the operator would write for `obj`."""
     metadata = obj["metadata"]
     where = f"{metadata['namespace']}/{metadata['name']}"
     return f"created {CLUSTER} default {where} {metadata['uid']}"
 
 
 def ready_status(obj: Object, **fields: object) -> Object:
-    """The status of an object that is in lldap as its spec is now."""
+    """Return a status that is Ready for the object's current generation."""
     generation = obj["metadata"]["generation"]
     condition = {
         "type": "Ready",
@@ -95,12 +95,12 @@ def _object(kind: str, name: str, spec: Object) -> Object:
 
 
 def users(names: Iterable[str], *, passwords: bool = False) -> list[Object]:
-    """One user a name, of its own Secret if `passwords`."""
+    """Return an LldapUser for each name. With `passwords`, each refers to its own Secret."""
     return [_user(name, passwords=passwords) for name in names]
 
 
 def users_in_groups(names: Iterable[str], group_names: Sequence[str]) -> list[Object]:
-    """Users with all of the groups in spec.groups."""
+    """Return an LldapUser for each name, with all of `group_names` in `spec.groups`."""
     return [user | {"spec": user["spec"] | {"groups": group_names}} for user in users(names)]
 
 
@@ -118,7 +118,7 @@ def _user(name: str, *, passwords: bool) -> Object:
 
 
 def secrets(names: Iterable[str], password: str = "first") -> list[Object]:
-    """The Secrets that `users` refer to."""
+    """Return the password Secrets for the LldapUsers with these names."""
     return [
         {
             "apiVersion": "v1",
@@ -131,12 +131,12 @@ def secrets(names: Iterable[str], password: str = "first") -> list[Object]:
 
 
 def groups(names: Iterable[str]) -> list[Object]:
-    """One group a name."""
+    """Return an LldapGroup for each name."""
     return [_object(LLDAP_GROUP.kind, name, {"displayName": name}) for name in names]
 
 
 def memberships(names: Sequence[str], group_names: Sequence[str]) -> list[Object]:
-    """Each user in one of the groups, in turn."""
+    """Return an LldapMembership for each user, assigning the groups round-robin."""
     return [
         _object(LLDAP_MEMBERSHIP.kind, f"{name}-in-{group}", {"userName": name, "groupName": group})
         for name, group in zip(names, itertools.cycle(group_names), strict=False)
@@ -149,8 +149,9 @@ def in_parallel(
     do: Callable[[C, T], object],
     threads: int = CREATORS,
 ) -> None:
-    """`do(connection, item)` for each item, each thread with a connection of its own."""
-    todo = iter(list(items))  # the threads share it: each item goes to one of them
+    """Call `do(connection, item)` for each item, in threads that each have their own connection."""
+    # The threads share this iterator, so each item is processed once.
+    todo = iter(list(items))
 
     def work(_number: int) -> None:
         with closing(connect()) as connection:
@@ -158,4 +159,5 @@ def in_parallel(
                 do(connection, item)
 
     with ThreadPoolExecutor(threads) as pool:
-        list(pool.map(work, range(threads)))  # raises what one of them raised
+        # Reading the results raises any exception from a thread.
+        list(pool.map(work, range(threads)))

@@ -1,4 +1,4 @@
-"""A directory in which everybody has uploaded a photo: the memory of operator and commands."""
+"""Measure the memory of the operator and its commands when every account has a photo."""
 
 import sys
 import time
@@ -38,7 +38,8 @@ def photos(bed: BenchmarkBed, size: int, *, commands: bool) -> Iterator[Run]:
         others = Settled(bed, bed.namespace(), names[1:])
         yield Run(SCENARIO, "adopting the others", size, _adopt(others))
     finally:
-        bed.delete_accounts(names)  # by name: a list of them would take lldap a minute
+        # Delete the accounts by name, because lldap would need a minute to list them.
+        bed.delete_accounts(names)
 
 
 def upload(bed: BenchmarkBed, names: list[str], size: int = PHOTO_BYTES) -> None:
@@ -66,7 +67,11 @@ def _adopt(made: Settled) -> dict[str, float]:
 def run_command(
     bed: BenchmarkBed, namespace: str, arguments: list[str], proof: str
 ) -> dict[str, float]:
-    """`proof` must be in its output: the exit code is 1 for findings and for failures alike."""
+    """Run an `lldap-operator` command, and return its time, CPU time and peak memory.
+
+    The output must contain `proof`. The exit code cannot show success, because it is 1 both for
+    findings and for failures.
+    """
     environment = {
         "KUBECONFIG": str(bed.plane.write_kubeconfig(bed.plane.admin)),
         "LLDAP_URL": bed.lldap,

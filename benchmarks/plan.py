@@ -1,4 +1,4 @@
-"""What is measured, at which sizes, how often."""
+"""The benchmark plans, which list the scenarios with their sizes and repetitions."""
 
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
@@ -24,12 +24,12 @@ from benchmarks.results import Run
 from benchmarks.throughput import Work
 
 Measure = Callable[[BenchmarkBed, int], Iterator[Run]]
-"""Takes the bed and the size."""
+"""A function that runs one benchmark step, given the bed and the number of objects."""
 
 
 @dataclass(frozen=True, slots=True)
 class Contest:
-    """Steps that take turns on the same servers, by name."""
+    """Named benchmark steps that take turns on the same servers."""
 
     steps: dict[str, Measure]
     size: int
@@ -58,7 +58,7 @@ def _growth(count: int) -> list[Contest]:
 
 
 def _targets(count: int) -> list[Contest]:
-    """Return what the pages show."""
+    """Return the contests for the tables in docs/benchmarks.md and docs/performance.md."""
     return [
         _contest(throughput.NEW_USERS, count, 3, "operator", "kopf", "bare calls"),
         _contest(throughput.DELETED_USERS, count, 3, "operator", "kopf"),
@@ -128,7 +128,7 @@ def _everything(count: int, *, factors: tuple[int, ...], repetitions: int) -> li
 
 
 def only(plan: list[Contest], words: Sequence[str]) -> list[Contest]:
-    """The plan with the steps whose names hold one of `words`. SystemExit if there are none."""
+    """Return the plan reduced to steps whose names contain one of `words`. Exit if none do."""
     chosen = [
         replace(each, steps=steps)
         for each in plan

@@ -29,7 +29,8 @@ from tests.support.bed import ADMIN_PASSWORD, Bed
 
 ROOT = Path(__file__).parents[1]
 SCENARIO = "`plan`, all users new"
-MAX_RATIO = 1.2  # against the last release, with room for noise
+# The limit for CPU time relative to the last release. It leaves room for noise.
+MAX_RATIO = 1.2
 MAX_INCLUDED_RATIO = 2.0
 TEAMS, TEAM_USERS = 120, 300
 
@@ -41,7 +42,7 @@ def manifests(users: int) -> str:
 
 
 def teams(included: int) -> str:
-    """Return users in one team each, and a group that includes so many of the teams."""
+    """Return manifests of users in one team each, and of a group that includes `included` teams."""
     names = [f"group-{number}" for number in range(TEAMS)]
     specs: list[tuple[str, str, dict[str, object]]] = [
         *(("LldapGroup", name, {"displayName": name}) for name in names),
@@ -84,7 +85,7 @@ def run(servers: BenchmarkBed, users: int) -> Iterator[Run]:
 def compare(
     cases: Mapping[str, tuple[Path, str]], settings: dict[str, str], users: int, repetitions: int
 ) -> float:
-    """Let two cases of a checkout and its manifests take turns; the ratio of their CPU times."""
+    """Run `plan` for two cases in turns, and return their CPU time ratio (first to second)."""
     runs: dict[str, list[tuple[float, float]]] = {name: [] for name in cases}
     with tempfile.TemporaryDirectory() as folder:
         file = Path(folder, "people.yaml")

@@ -39,7 +39,7 @@ def measure(people: int, settings: dict[str, str]) -> float:
 
 
 def main() -> int:
-    """Print the times; 1 if one misses its goal."""
+    """Print the CPU times, and return 1 if they exceed MAX_SECONDS or MAX_RATIO."""
     bed = Bed()
     with LldapServer(bed.lldap) as lldap:
         settings = ONE_ADMIN | settings_of(bed) | {"LLDAP_URL": lldap.url}

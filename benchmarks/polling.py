@@ -1,4 +1,4 @@
-"""How soon a change made in lldap is answered, and what polling costs while nothing changes."""
+"""Measure how soon the operator undoes a change in lldap, and what polling costs when idle."""
 
 import time
 from collections.abc import Callable, Iterator
@@ -30,7 +30,10 @@ DISPLAY_NAME = "query($id: String!) { user(userId: $id) { displayName } }"
 
 
 def answer(bed: BenchmarkBed, size: int, *, groups: int) -> Iterator[Run]:
-    """Change display names in lldap, each just after the poll that found the one before."""
+    """Measure how soon the operator restores display names that were changed in lldap.
+
+    Each change is made just after the poll that found the previous change, which is the worst case.
+    """
     namespace, names, group_names = bed.namespace(), bed.names(size), bed.names(groups, "g")
     declared = objects.groups(group_names) + objects.users_in_groups(names, group_names)
     waits = {"memberships": groups * size} if groups else {"users": size}
@@ -51,7 +54,7 @@ def answer(bed: BenchmarkBed, size: int, *, groups: int) -> Iterator[Run]:
 
 
 def answer_with_photos(bed: BenchmarkBed, size: int) -> Iterator[Run]:
-    """Remove members in lldap in the same way, while half of the users have a photo."""
+    """Measure how soon the operator restores removed members when half the users have photos."""
     namespace, names, groups = bed.namespace(), bed.names(size), bed.names(1, "g")
     declared = objects.groups(groups) + objects.users_in_groups(names, groups)
     with settle(bed, namespace, declared, memberships=size) as process, bed.directory() as lldap:
@@ -91,7 +94,10 @@ def _work(found: dict[str, float]) -> float:
 
 
 def idle(scenario: str, bed: BenchmarkBed, size: int) -> Iterator[Run]:
-    """Let the operator rest. In a large directory the release does too, each through a resync."""
+    """Measure the calls and CPU time of an idle operator.
+
+    The large scenarios last for a whole resync period, and also measure the last release.
+    """
     bed.clean_lldap()
     namespace, names = bed.namespace(), bed.names(size)
     seed_users(bed, namespace, names)

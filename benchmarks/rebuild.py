@@ -16,7 +16,10 @@ _OPERATOR = partial(contestants.operator, options=["--lldap-recreate-deleted-acc
 
 
 def run(bed: BenchmarkBed, size: int) -> Iterator[Run]:
-    """Both clusters have the same id. The second one gets no status and no Secret."""
+    """Apply the same manifests to a first and a rebuilt cluster, and measure both.
+
+    Both clusters have the same cluster ID. No status or Secret is copied to the rebuilt cluster.
+    """
     bed.clean_lldap()
     namespace, names, groups = bed.namespace(), bed.names(size), bed.names(3, "g")
     users = objects.users_in_groups(names, groups)

@@ -27,26 +27,30 @@ class Run:
 
 @dataclass(frozen=True, slots=True)
 class Kept:
-    """The file that a measurement leaves."""
+    """The contents of a results file: a description of the machine, and the runs."""
 
     about: dict[str, Any]
     runs: list[Run]
 
     @classmethod
     def read(cls, path: Path) -> Self:
-        """Read it."""
+        """Read a results file."""
         kept = orjson.loads(path.read_bytes())
         return cls(kept["about"], [Run(**run) for run in kept["runs"]])
 
     def updated(self, newer: "Kept") -> "Kept":
-        """A scenario that was measured again is replaced whole: no ratio is of two measurements."""
+        """Return these results merged with newer results.
+
+        A scenario that was measured again is replaced completely, so that a ratio never mixes old
+        and new runs.
+        """
         order = list(dict.fromkeys(run.scenario for run in self.runs + newer.runs))
         again = {run.scenario for run in newer.runs}
         runs = [run for run in self.runs if run.scenario not in again] + newer.runs
         return Kept(newer.about, sorted(runs, key=lambda run: order.index(run.scenario)))
 
     def write(self, path: Path) -> None:
-        """Write it; a run of hours may be stopped."""
+        """Write the results atomically, because a long benchmark may be interrupted at any time."""
         kept = {"about": self.about, "runs": [asdict(run) for run in self.runs]}
         path.parent.mkdir(parents=True, exist_ok=True)
         draft = path.with_suffix(".new")
@@ -55,7 +59,7 @@ class Kept:
 
 
 def medians(runs: Iterable[Run]) -> list[Run]:
-    """One run a scenario, size and contestant, in the order of the first runs."""
+    """Return a Run with median values for each combination of scenario, contestant and size."""
     grouped: dict[tuple[str, str, int], list[dict[str, float]]] = {}
     for run in runs:
         grouped.setdefault((run.scenario, run.contestant, run.size), []).append(run.values)
@@ -70,13 +74,13 @@ def _median_of(values: list[dict[str, float]]) -> dict[str, float]:
 
 
 def percentile(values: Iterable[float], share: float) -> float:
-    """The smallest value that `share` of all do not exceed."""
+    """Return the percentile of `values` for a `share` between 0 and 1."""
     ordered = sorted(values)
     return ordered[min(len(ordered) - 1, int(len(ordered) * share))]
 
 
 def machine() -> dict[str, Any]:
-    """Where and when."""
+    """Return the date, the hardware and the package versions, for the results file."""
     lines = Path("/proc/cpuinfo").read_text(encoding="utf-8").splitlines()
     models = [line.partition(":")[2].strip() for line in lines if line.startswith("model name")]
     memory = Path("/proc/meminfo").read_text(encoding="ascii").split()[1]

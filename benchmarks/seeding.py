@@ -1,6 +1,6 @@
-"""Users as the operator leaves them, made with fewer calls than it needs.
+"""Create users in the state that the operator leaves them in, but with fewer calls.
 
-A restart shows that they are the same: it writes nothing.
+A test verifies that the operator updates no object when it starts with these users.
 """
 
 from contextlib import closing
@@ -15,7 +15,7 @@ from lldap.serverkey import ServerKey
 
 
 def seed_users(bed: BenchmarkBed, namespace: str, names: list[str]) -> None:
-    """Objects with finalizer and status, and their marked accounts."""
+    """Create LldapUsers with a finalizer and a status, and accounts with the owner attribute."""
     path = objects.collection(namespace, "LldapUser")
     with bed.directory() as lldap:
         groups = lldap.graphql(GROUPS)["groups"]

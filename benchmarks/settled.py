@@ -1,4 +1,4 @@
-"""With objects that are as they should be: a restart, a resync, one change, new passwords."""
+"""Scenarios that start with Ready users: a restart, a resync, one change and new passwords."""
 
 import threading
 import time
@@ -18,8 +18,10 @@ from benchmarks.watch import Sample, Watch
 
 ONE_CHANGE = "one change"
 QUIET = f"{ONE_CHANGE}, quiet"
-CHANGES = 200  # the 99th percentile of fewer is the slowest one
-REST_SECONDS = 0.02  # between two changes, whoever carries them out
+# With too few changes, the 99th percentile would simply be the slowest change.
+CHANGES = 200
+# The pause between two changes, both for the operator and for the bare calls.
+REST_SECONDS = 0.02
 LISTING_SECONDS = 900.0
 RESYNC_SECONDS = 10
 DIRECTORY_SECONDS = 'lldap_operator_lldap_call_duration_seconds_sum{operation="directory"}'
@@ -36,20 +38,20 @@ class Settled:
     names: list[str]
 
     def change(self, api: Connection, name: str, text: str) -> float:
-        """Give a user another display name; when the API server had it."""
+        """Change an LldapUser's display name, and return the time of the API server's response."""
         path = f"{objects.collection(self.namespace, 'LldapUser')}/{name}"
         api.call("PATCH", path, {"spec": {"displayName": text}}, MERGE_PATCH)
         return time.monotonic()
 
     def rotate(self, api: Connection, name: str, text: str) -> float:
-        """Give a user's Secret another password; when the API server had it."""
+        """Change the password in a user's Secret, and return the time of the response."""
         path = f"{objects.collection(self.namespace, 'Secret')}/secret-{name}"
         body = {"stringData": {"password": f"{text}-of-{name}"}}
         api.call("PATCH", path, body, MERGE_PATCH)
         return time.monotonic()
 
     def watch(self) -> Watch:
-        """Sees them."""
+        """Return a watch that records when these LldapUsers become Ready."""
         size = len(self.names)
         return Watch(self.bed.api, self.namespace, "LldapUser", expected=size)
 
@@ -58,7 +60,7 @@ class Settled:
 def settled(
     bed: BenchmarkBed, size: int, *, passwords: bool = False
 ) -> Iterator[tuple[Settled, Process]]:
-    """Users made by the operator, which is idle now and ends with the block."""
+    """Let the operator create `size` users, and yield the users and the idle operator."""
     bed.clean_lldap()
     namespace, names = bed.namespace(), bed.names(size)
     if passwords:
@@ -73,10 +75,10 @@ def settled(
 
 
 def restart(bed: BenchmarkBed, size: int) -> Iterator[Run]:
-    """Start again with everything settled, beside reading and parsing the same lists."""
+    """Measure a restart with Ready users, and a baseline that only reads the same lists."""
     with settled(bed, size) as (made, _):
         pass
-    # Not before a start with so many is over, on a slow machine too.
+    # The first resync must come after the startup has finished, even on a slow machine.
     options = [f"--resync-seconds={max(RESYNC_SECONDS, size // 250)}"]
     with contestants.operator(bed, made.namespace, "users", options) as process:
         values = measure_start(bed, process, size) | _resync(bed, process)
@@ -89,10 +91,11 @@ def restart(bed: BenchmarkBed, size: int) -> Iterator[Run]:
 
 
 def measure_start(bed: BenchmarkBed, process: Process, size: int) -> dict[str, float]:
-    """Until the operator has looked at `size` users that need nothing."""
+    """Return the costs of a startup that reconciles `size` users that need no change."""
     idle, found = wait_until_settled(bed, process, size)
     seconds = idle.time - process.started
-    in_lldap = found[DIRECTORY_SECONDS]  # these calls come one after the other
+    # These calls do not overlap, so the sum of their durations is elapsed time.
+    in_lldap = found[DIRECTORY_SECONDS]
     return {
         "seconds": seconds,
         "lldap s": in_lldap,
@@ -101,7 +104,7 @@ def measure_start(bed: BenchmarkBed, process: Process, size: int) -> dict[str, f
         "peak MiB": process.memory(),
         "lldap calls": contestants.total(found, CALLS),
         "API reads": contestants.total(found, "rest_client_requests_total", "PATCH", "POST"),
-        # Without POST, by which every start asks for its rights.
+        # POST is left out, because the operator uses it at startup to check its permissions.
         "API updates": contestants.total(found, "rest_client_requests_total", "GET", "POST"),
     }
 
@@ -109,7 +112,10 @@ def measure_start(bed: BenchmarkBed, process: Process, size: int) -> dict[str, f
 def wait_until_settled(
     bed: BenchmarkBed, process: Process, size: int
 ) -> tuple[Sample, dict[str, float]]:
-    """When it had looked at everything; while it waits for a server it only looks idle."""
+    """Wait for `size` reconciles and an idle operator, and return a sample and the metrics.
+
+    Low CPU use alone is not enough, because the operator may be waiting for a server.
+    """
     deadline = time.monotonic() + LISTING_SECONDS
     while True:
         idle = process.wait_until_idle(LISTING_SECONDS)
@@ -117,7 +123,8 @@ def wait_until_settled(
             raise TimeoutError(f"not everything was looked at: see {process.log}")
         try:
             found = contestants.metrics(bed)
-        except OSError:  # it does not serve yet
+        # The operator does not serve its metrics yet.
+        except OSError:
             continue
         if any(CALLS in name and '"directory"' in name and '"ok"' not in name for name in found):
             raise TimeoutError(f"lldap did not answer the list: see {process.log}")
@@ -131,7 +138,7 @@ def _directories(found: dict[str, float]) -> int:
 
 
 def _resync(bed: BenchmarkBed, process: Process) -> dict[str, float]:
-    """One resync of what has not changed."""
+    """Return the CPU time and lldap calls of one resync that finds no changes."""
     before, began = contestants.metrics(bed), process.sample()
     after, count = before, _directories(before)
     while _directories(after) == count:
@@ -139,7 +146,8 @@ def _resync(bed: BenchmarkBed, process: Process) -> dict[str, float]:
         after = contestants.metrics(bed)
     ended = process.wait_until_idle(LISTING_SECONDS)
     after = contestants.metrics(bed)
-    resyncs = _directories(after) - count  # another may have begun before this one was over
+    # A second resync may have begun before the first one ended.
+    resyncs = _directories(after) - count
     calls = contestants.total(after, CALLS) - contestants.total(before, CALLS)
     return {
         "resync CPU s": (ended.cpu - began.cpu) / resyncs,
@@ -148,7 +156,7 @@ def _resync(bed: BenchmarkBed, process: Process) -> dict[str, float]:
 
 
 def one_change(bed: BenchmarkBed, size: int) -> Iterator[Run]:
-    """One display name, again and again: beside its bare calls, quiet and under load."""
+    """Measure the latency of display name changes: when idle, with bare calls, and under load."""
     quiet, loaded = QUIET, f"{ONE_CHANGE}, under {size:,} others"
     with settled(bed, CHANGES) as (made, _), made.watch() as seen:
         yield Run(quiet, "operator", CHANGES, _changes(made, seen, quiet))
@@ -158,7 +166,8 @@ def one_change(bed: BenchmarkBed, size: int) -> Iterator[Run]:
         Watch(bed.api, made.namespace, "LldapUser", expected=CHANGES + size) as seen,
         contestants.operator(bed, made.namespace, "users"),
     ):
-        seen.wait(PATIENCE, count=min(CHANGES, size) // 2)  # work is under way
+        # Wait until the operator has begun to reconcile users.
+        seen.wait(PATIENCE, count=min(CHANGES, size) // 2)
         values = _changes(made, seen, loaded, lambda: len(seen.done) >= size * 0.9)
         yield Run(loaded, "operator", size, values)
 
@@ -166,7 +175,7 @@ def one_change(bed: BenchmarkBed, size: int) -> Iterator[Run]:
 def _changes(
     made: Settled, seen: Watch, text: str, until: Callable[[], bool] = lambda: False
 ) -> dict[str, float]:
-    """From the API server's answer to the status, one change after the other."""
+    """Change users one by one, and time each from the API server's response until it is Ready."""
     api, found = made.bed.api(), []
     for number, name in enumerate(made.names):
         seen.forget_one(name)
@@ -188,7 +197,7 @@ def _milliseconds(seconds: list[float]) -> dict[str, float]:
 
 
 def _bare_changes(made: Settled) -> dict[str, float]:
-    """What one change needs: one call to lldap, one status."""
+    """Time the minimum work for each change, which is one lldap call and one status update."""
     api, lldap, found = made.bed.api(), made.bed.directory(), []
     base = objects.collection(made.namespace, "LldapUser")
     with made.watch() as seen:
@@ -222,7 +231,7 @@ def _say_ready(api: Connection, path: str, obj: objects.Object) -> None:
 
 
 def rotation(bed: BenchmarkBed, size: int) -> Iterator[Run]:
-    """New passwords: of one user, then of all at once."""
+    """Measure password changes, first for one Secret at a time and then for all at once."""
     with settled(bed, size, passwords=True) as (made, process), made.watch() as seen:
         api, found = bed.api(), []
         for name in made.names[:10]:
@@ -232,7 +241,8 @@ def rotation(bed: BenchmarkBed, size: int) -> Iterator[Run]:
         yield Run("rotation of one Secret", "operator", 1, _milliseconds(found))
         seen.forget()
         began, changed_at = process.sample(), {}
-        lock = threading.Lock()  # guards changed_at
+        # This lock guards `changed_at`.
+        lock = threading.Lock()
 
         def rotate(to: Connection, name: str) -> None:
             at = made.rotate(to, name, "third")

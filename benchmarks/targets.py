@@ -1,4 +1,4 @@
-"""The figures that have a target, made of the medians."""
+"""The performance targets, which are checked against the medians of the results."""
 
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
@@ -9,7 +9,7 @@ from benchmarks.results import Run
 from benchmarks.throughput import DELETED_USERS, NEW_USERS, RATE, WITH_GROUPS
 
 Figure = Callable[[Sequence[Run]], float]
-"""Takes the medians of one scenario, the smallest size first."""
+"""A function that computes a figure from one scenario's medians, sorted by ascending size."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -80,7 +80,8 @@ GROWTH = (
         growth.WAITING,
         f"busy workers, {growth.WAITERS} waiting against none",
         _against("0 wait", "busy workers", f"{growth.WAITERS} wait"),
-        0.9,  # no effect, give or take one worker in the samples
+        # Waiting should have no effect, but the samples may differ by one worker.
+        0.9,
         at_least=True,
     ),
     Target(growth.RESTART, f"seconds, {_SIZES}", _growth("seconds"), 7),

@@ -1,4 +1,4 @@
-"""Many new or deleted objects: how many a second, at what cost."""
+"""Measure the rate and the cost of processing many new or deleted objects."""
 
 import re
 import resource
@@ -13,19 +13,21 @@ from benchmarks.contestants import CALLS, Process, Start, cpu_seconds
 from benchmarks.results import Run
 from benchmarks.seeding import seed_users
 
-SECONDS_PER_OBJECT = 0.3  # several times what the slowest takes
+# The timeout for each object is several times what the slowest program needs.
+SECONDS_PER_OBJECT = 0.3
 PATIENCE = 60.0
 RATE = "objects per second"
 SWITCHES, VOLUNTARY = "context switches per object", "of these, voluntary"
 _WRITE = re.compile(CALLS + r'\{operation="(create|update|delete|add|remove)\w+",outcome="ok"')
 _PLANS = re.compile(r"^access plans: (\d+)$", re.MULTILINE)
 
-Counts = dict[str, int]  # how many objects of each kind
+# The number of objects of each kind.
+Counts = dict[str, int]
 
 
 @dataclass(frozen=True, slots=True)
 class Work:
-    """Something to do: `prepare` makes it, and says of how many objects it consists."""
+    """A throughput scenario. `prepare` creates its objects and returns how many to wait for."""
 
     name: str
     job: str
@@ -68,7 +70,7 @@ def _mixed(bed: BenchmarkBed, namespace: str, size: int) -> Counts:
 
 
 def _deletions(bed: BenchmarkBed, namespace: str, size: int) -> Counts:
-    """Users that are in lldap under the operator's mark, deleted while nobody was there."""
+    """Create users that the operator owns, and delete their LldapUsers before it starts."""
     seed_users(bed, namespace, bed.names(size))
     with bed.api() as api:
         api.call("DELETE", objects.collection(namespace, "LldapUser"))
@@ -113,7 +115,7 @@ WITH_PASSWORDS = Work(
 
 
 def run(bed: BenchmarkBed, work: Work, contestant: str, size: int) -> Run:
-    """One contestant does all of the work, timed from the start of its process."""
+    """Measure one contestant on one scenario, timed from the start of its process."""
     bed.clean_lldap()
     namespace = bed.namespace()
     counts = work.prepare(bed, namespace, size)
@@ -133,7 +135,7 @@ def measure(
     done: watch.Judge = watch.ready,
     is_ours: bool = True,
 ) -> dict[str, float]:
-    """Start a process, and return its costs until so many objects are done."""
+    """Start a process, and return its costs until the objects in `counts` are done."""
     with ExitStack() as stack:
         watches = [
             stack.enter_context(watch.Watch(bed.api, namespace, kind, done=done, expected=count))
@@ -154,7 +156,7 @@ def measure(
 
 
 def _servers_cpu(bed: BenchmarkBed) -> dict[str, float]:
-    """They share the cores with the contestant, so its calls cost it twice."""
+    """Return the CPU seconds of the servers, which share the cores with the measured process."""
     found = {"API server and etcd CPU s": sum(map(cpu_seconds, bed.plane.pids))}
     return found | ({"lldap CPU s": cpu_seconds(bed.server.pid)} if bed.server.pid else {})
 
@@ -167,7 +169,8 @@ def _measured(process: Process, watches: list[watch.Watch], size: int) -> dict[s
     ended = max((w.ended for w in watches if w.ended), key=lambda sample: sample.time)
     seconds = ended.time - process.started
     values = {"seconds": seconds, RATE: size / seconds, "CPU s": ended.cpu}
-    memory = process.memory()  # not known of one that ends with its last object
+    # The peak memory is unknown if the process exited after its last object.
+    memory = process.memory()
     return values | ({"peak MiB": memory} if memory else {})
 
 

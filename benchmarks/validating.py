@@ -32,7 +32,7 @@ _USER = """\
 
 
 def documents(users: int) -> list[str]:
-    """Users with an attribute and two groups each; a group for every twenty users."""
+    """Return manifests of users with an attribute and two groups, and a group per twenty users."""
     groups = users // 20
     schema = "  attributeName: badge\n  attributeType: Integer\n  target: User\n"
     return [
@@ -46,7 +46,7 @@ def documents(users: int) -> list[str]:
 
 
 def measure(users: int, *, one_file: bool) -> tuple[float, float]:
-    """The median of the seconds from start to exit, and the mean CPU time."""
+    """Run `validate` repeatedly, and return the median elapsed time and the mean CPU time."""
     texts, seconds, used = documents(users), [], _cpu_seconds()
     with tempfile.TemporaryDirectory() as folder:
         for number, text in enumerate(["".join(texts)] if one_file else texts):
@@ -71,7 +71,7 @@ def _cpu_seconds() -> float:
 
 
 def main() -> int:
-    """Print the times; 1 if one misses its goal."""
+    """Print the times, and return 1 if they exceed MAX_SECONDS or MAX_RATIO."""
     missed = False
     for name, one_file in (("one file", True), ("a file for each object", False)):
         times = {users: measure(users, one_file=one_file) for users in SIZES}

@@ -1,4 +1,4 @@
-"""Sees objects become ready, as whoever waits for them would."""
+"""Watch objects in the API server, and record when each becomes Ready or is deleted."""
 
 import http.client
 import threading
@@ -28,7 +28,7 @@ Judge = Callable[[str, Object], bool]
 
 
 def ready(event: str, obj: Object) -> bool:
-    """Whether the object's Ready is True for what its spec is now."""
+    """Return whether the object is Ready for its current generation."""
     if event == "DELETED":
         return False
     generation = obj["metadata"]["generation"]
@@ -41,19 +41,19 @@ def ready(event: str, obj: Object) -> bool:
 
 
 def deleted(event: str, obj: Object) -> bool:
-    """Whether the object is gone."""
+    """Return whether the watch event is a deletion."""
     del obj
     return event == "DELETED"
 
 
 def _nothing() -> None:
-    """Nobody is known who could have ended."""
+    """Do nothing. This is the default check when there is no process to supervise."""
 
 
 class Watch:
-    """Notes when each object of a kind was `done`; from `start` on. Its thread ends with it.
+    """A watch that records, in a background thread, when each object of a kind satisfies `done`.
 
-    `ended`: `sample()` at the last object.
+    `ended` is the sample taken when the expected number of objects was reached, or None before.
     """
 
     def __init__(
@@ -70,7 +70,8 @@ class Watch:
         self._done = done
         self._expected = expected
         self._sample: Callable[[], Sample] = lambda: Sample(time.monotonic(), 0.0)
-        self._changed = threading.Condition()  # guards all below
+        # This condition guards the attributes below.
+        self._changed = threading.Condition()
         self._closed = False
         self.ended: Sample | None = None
         self.done: dict[str, float] = {}
@@ -91,15 +92,15 @@ class Watch:
         self._connection.close()
 
     def sample_with(self, sample: Callable[[], Sample]) -> None:
-        """Whom `ended` asks."""
+        """Set the function that takes the sample for `ended`."""
         self._sample = sample
 
     def wait(
         self, seconds: float, count: int | None = None, check: Callable[[], None] = _nothing
     ) -> None:
-        """Until `count` objects (default: all that are expected) are done.
+        """Wait until `count` objects are done, which defaults to the expected number.
 
-        `check` raises when nobody is left who works; asked once in POLL_SECONDS.
+        `check` is called every POLL_SECONDS, and should raise if the measured process has failed.
         """
         wanted = self._expected if count is None else count
         deadline = time.monotonic() + seconds
@@ -111,18 +112,18 @@ class Watch:
                     raise TimeoutError(text)
 
     def forget(self) -> None:
-        """Begin anew: nothing was seen."""
+        """Forget which objects were done, to start a new measurement."""
         with self._changed:
             self.done.clear()
             self.ended = None
 
     def forget_one(self, name: str) -> None:
-        """That object was not seen."""
+        """Treat the named object as not done until its next event."""
         with self._changed:
             self.done.pop(name, None)
 
     def wait_for(self, name: str, seconds: float) -> float:
-        """When that object was done."""
+        """Wait until the named object is done, and return the time at which that happened."""
         with self._changed:
             if not self._changed.wait_for(lambda: name in self.done, seconds):
                 raise TimeoutError(f"{name} was not done within {seconds:g} s")
@@ -139,7 +140,8 @@ class Watch:
                     event = orjson.loads(line)
                     self._version = event["object"]["metadata"]["resourceVersion"]
                     self._take(event["type"], event["object"])
-                if not self._closed:  # the API server ends a watch that falls behind
+                # The API server closes a watch that falls behind, so open it again.
+                if not self._closed:
                     self._stream = self._open()
         except (OSError, ValueError, http.client.HTTPException):
             if not self._closed:
