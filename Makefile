@@ -220,6 +220,9 @@ bench-polling: $(BENCH)/.set-up ## polling, also in large directories; COUNT=, O
 bench-costs: $(BENCH)/.set-up ## a user's cost against the last release and kopf; COUNT=, ONLY=
 	$(BENCH)/bin/python -m benchmarks costs $(if $(COUNT),--count $(COUNT)) $(if $(ONLY),--only '$(ONLY)')
 
+bench-bootstrap: $(BENCH)/.set-up ## compare with lldap's bootstrap.sh; BOOTSTRAP= and SET_PASSWORD= are paths; COUNT=
+	$(BENCH)/bin/python -m benchmarks.bootstrap --script '$(BOOTSTRAP)' --set-password '$(SET_PASSWORD)' $(if $(COUNT),--count $(COUNT))
+
 bench-validate: $(READY_TO_RUN) ## how fast validate is, in a minute
 	$(BIN)/python -m benchmarks.validating
 
