@@ -1,4 +1,4 @@
-"""Custom attributes: what an object declares, what can be set now, and what differs."""
+"""Works out which values of `spec.attributes` can be written to lldap, and which differ there."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
@@ -22,17 +22,17 @@ from lldap.values import equal, parse
 
 
 def lldap_target(target: Target) -> LldapTarget:
-    """The target as lldap's client names it."""
+    """Convert a spec's target (user or group) to the enum of the lldap client."""
     return LldapTarget[target.name]
 
 
 def type_name(attribute_type: LldapAttributeType) -> str:
-    """The type as a spec names it."""
+    """Return the value of `spec.attributeType` that corresponds to an lldap attribute type."""
     return AttributeType[attribute_type.name].value
 
 
 def shape_of(spec: AttributeSchemaSpec) -> AttributeSchema:
-    """The attribute that the spec declares."""
+    """Convert the spec of an LldapAttributeSchema to lldap's definition of the attribute."""
     return AttributeSchema(
         name=spec.attribute_name,
         attribute_type=LldapAttributeType[spec.attribute_type.name],
@@ -43,10 +43,10 @@ def shape_of(spec: AttributeSchemaSpec) -> AttributeSchema:
 
 
 def declares(resource: Resource, live: AttributeSchema) -> bool:
-    """Whether the object declares an attribute of exactly this type and these flags.
+    """Return whether an LldapAttributeSchema has the same type and flags as lldap's attribute.
 
-    Its name and target match already. This runs for each attribute of each account at every resync,
-    so the spec is not parsed as a whole.
+    The caller has already matched the name and the target. This runs for each attribute of each
+    account at every resync, so it reads the raw spec instead of parsing it.
     """
     spec = resource.spec
     return (
@@ -59,31 +59,34 @@ def declares(resource: Resource, live: AttributeSchema) -> bool:
 
 @dataclass(frozen=True, slots=True)
 class DesiredAttributes:
-    """The attributes of a spec: those to have, those declared empty, those that must wait.
-
-    `schemas`: what the values were read by, since the mirror's may change during a pass.
-    `missing`: for each attribute that must wait, a sentence on what to do about its schema.
-    `invalid`: why the first value that lldap would refuse cannot be set.
-    """
+    """The items of `spec.attributes`, divided into values to set, to clear and to wait for."""
 
     values: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    """The values that lldap should have, by attribute name."""
     cleared: frozenset[str] = frozenset()
+    """The attributes that have an empty value in the spec, and so are removed in lldap."""
     missing: Mapping[str, str] = field(default_factory=dict)
+    """The attributes that have no usable schema yet, each with advice on how to fix that."""
     schemas: Mapping[str, AttributeSchema] = field(default_factory=dict)
+    """The schema of each attribute in `values`.
+
+    They are kept here because the schema in the lldap cache can change during a reconcile.
+    """
     invalid: ReasonedError | None = None
+    """The error for the first value that lldap would reject, or None if there is no such value."""
 
     @property
     def names(self) -> frozenset[str]:
-        """What the object owns once this is applied."""
+        """The names of the attributes that the object sets or clears."""
         return self.cleared.union(self.values)
 
     def changes(
         self, live: LiveAttributes, managed: frozenset[str]
     ) -> tuple[dict[str, tuple[str, ...]], tuple[str, ...]]:
-        """What to insert and what to remove in lldap.
+        """Return the attribute values to write to lldap, and the attribute names to remove.
 
-        An attribute is removed if this object has set it (`managed`) and no longer declares it.
-        What others have set stays.
+        An attribute is removed if its value in the spec is empty, or if this object set it earlier
+        (`managed`) and the spec no longer has it. Other attributes in lldap are left alone.
         """
         insert = {
             name: texts
@@ -95,7 +98,7 @@ class DesiredAttributes:
         return insert, tuple(sorted(name for name in dropped if name in live))
 
     def raise_if_invalid(self) -> None:
-        """Raise InvalidValue if a value cannot be set."""
+        """Raise a ReasonedError with reason InvalidValue if lldap would reject a value."""
         if self.invalid is not None:
             raise self.invalid
 
@@ -110,12 +113,14 @@ class DesiredAttributes:
 
 
 class AttributeResolver:
-    """Says which custom attributes may be set. It is thread-safe, and makes no call.
+    """Decides which custom attributes of a spec can be written to lldap now.
 
-    With `required`, lldap must have the attribute as an LldapAttributeSchema of this instance
-    declares it. While that object is being deleted or is failing, no new value is written,
-    but a user or group whose value is already in lldap does not wait. Without `required`, it is
-    enough that lldap has the attribute.
+    If `required` is true, an attribute must exist in lldap and match an LldapAttributeSchema of
+    this operator instance. While that LldapAttributeSchema is failing or being deleted, no new
+    value is written, but an object whose value is already in lldap does not have to wait. If
+    `required` is false, it is enough that the attribute exists in lldap.
+
+    The resolver reads only caches, and is thread-safe.
     """
 
     def __init__(self, cache: Cache, mirror: Mirror, *, required: bool) -> None:
@@ -153,10 +158,12 @@ class AttributeResolver:
         return DesiredAttributes(values, frozenset(cleared), missing, schemas)
 
     def _accepts_new_values(self, target: Target, live: AttributeSchema) -> bool:
-        """Return whether a schema declares the attribute, and is neither deleted nor failing.
+        """Return whether new values may be written to the attribute.
 
-        A new schema counts as soon as lldap has its attribute. Its Ready=True reaches the informer
-        a moment later, and users that were applied with the schema need not wait for that.
+        If schemas are required, a custom attribute needs a matching LldapAttributeSchema that is
+        neither failing nor being deleted. Ready=True is not needed. That condition reaches the
+        informer cache a moment after lldap has the attribute, and LldapUsers that were applied
+        together with the schema should not wait for it.
         """
         if live.is_hardcoded or not self._required:
             return True
@@ -178,7 +185,10 @@ class AttributeResolver:
         return stored is not None and equal(schema, texts, stored)
 
     def _entry(self, target: Target, resource: Resource) -> Entry | None:
-        """Return the cached user or group. A group may still have its name from before a rename."""
+        """Return the object's account or group from the lldap cache.
+
+        A group is looked up by id first, because it may still have its name from before a rename.
+        """
         if target is Target.USER:
             return self._mirror.user(lldap_name_of(resource))
         group_id = resource.recorded.get("groupId")
@@ -188,7 +198,7 @@ class AttributeResolver:
         return self._mirror.group_by_name(lldap_name_of(resource))
 
     def _advice(self, target: Target, name: str) -> str:
-        """Return a sentence that names the attribute's schema, or says which one to create."""
+        """Return advice on which LldapAttributeSchema to fix or create for a waiting attribute."""
         if found := self._cache.schemas(target, name):
             first = min(found, key=lambda each: each.key)
             if first.deleting:
@@ -213,11 +223,15 @@ class AttributeResolver:
         return live if any(declared) else None
 
     def may_have_appeared(self, desired: DesiredAttributes) -> bool:
-        """Whether somebody may have made a missing attribute in lldap since the last read."""
+        """Return whether lldap's schema should be read again to look for a missing attribute.
+
+        If no LldapAttributeSchema is required, an admin may have added the attribute in lldap since
+        the last read.
+        """
         return bool(desired.missing) and not self._required
 
     def learn(self, target: Target, schema: Schema) -> None:
-        """Update the mirror with the attributes that lldap has now."""
+        """Replace the cached user or group attribute definitions with those in `schema`."""
         where = lldap_target(target)
         live = schema.of(where)
         for name in self._mirror.schema().of(where).keys() - live.keys():
@@ -227,10 +241,11 @@ class AttributeResolver:
 
 
 def _is_failing(schema: Resource) -> bool:
-    """Return whether the schema has Ready=False for another reason than an outage of lldap.
+    """Return whether an LldapAttributeSchema is Ready=False for a reason other than an outage.
 
-    After an outage or a refused login, the informer shows that reason for a moment longer. It says
-    nothing about the attribute, so users and groups do not wait for it to change.
+    After an lldap outage or a refused login, the informer cache still shows that reason for a
+    moment. The reason says nothing about the attribute, so users and groups do not wait for it to
+    clear.
     """
     ready = ready_of(schema.status)
     is_outage = ready.get("reason") in {Reason.LLDAP_UNAVAILABLE, Reason.FORBIDDEN}
@@ -243,11 +258,15 @@ def _reason(schema: Resource) -> str:
 
 
 def _is_empty(schema: AttributeSchema, texts: tuple[str, ...]) -> bool:
-    """Whether the values mean "no value"; lldap's own refusals are found out here."""
+    """Return whether `texts` stands for an unset attribute.
+
+    Raises a ReasonedError with reason InvalidValue if lldap would reject the value.
+    """
     try:
         return parse(schema, texts) is None
     except InvalidValue as error:
-        raise fail(  # the attribute and what is wrong with its value; never the value
+        # The message must not quote the value, which may be confidential.
+        raise fail(
             Reason.INVALID_VALUE,
             f"attribute {error.attribute}: it {error.reason}. Correct it in spec.attributes",
         ) from error

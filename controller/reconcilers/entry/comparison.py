@@ -1,7 +1,7 @@
-"""Compares a spec with what lldap was seen to have, and turns the result into the Ready condition.
+"""Compares a spec with the account or group in lldap, and derives the Ready condition.
 
-Nothing here does I/O. The steps of a reconcile only change lldap: whether the object is Ready is
-decided here afterwards, from what was read back.
+The steps of a reconcile change lldap. This module then decides from the values that were read back
+whether the object is Ready. It does no I/O.
 """
 
 from collections.abc import Sequence
@@ -17,7 +17,7 @@ LAST_RETRY_SECONDS: Final = 600.0
 
 
 def compare_fields(ctx: EntryContext[Any]) -> list[str]:
-    """Return how the fields and attributes of a user or group differ from its spec."""
+    """Describe the fields and attributes that still differ from the spec, for the Ready message."""
     update = ctx.difference(ctx.entry, ctx.before or frozenset())
     if not update:
         return []
@@ -37,7 +37,12 @@ def conclude(
 
 
 def _retry_seconds(ctx: EntryContext[Any]) -> float:
-    """Wait as long as the difference has lasted, so that a lasting one does not flood lldap."""
+    """Return the delay before the next attempt to make lldap match the spec.
+
+    The delay is the time since the Ready condition last changed, within fixed limits. It therefore
+    grows with each attempt, and a difference that never goes away does not flood lldap with
+    requests.
+    """
     ready = ready_of(ctx.resource.recorded)
     if ready.get("reason") != Reason.PROGRESSING:
         return FIRST_RETRY_SECONDS

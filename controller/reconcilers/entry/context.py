@@ -1,4 +1,4 @@
-"""One pass over a user or group: its spec, what was observed, and which fields differ."""
+"""The state of one reconcile of an LldapUser or LldapGroup, and its diff against lldap."""
 
 import datetime
 from collections.abc import Iterable, Mapping
@@ -23,21 +23,20 @@ from lldap import Group, Target, User
 from lldap.names import BUILT_IN_ATTRIBUTES
 
 RECONCILE_SECONDS = 30.0
-PASSWORD = "passwordSecretRef"  # noqa: S105 - in `managed`: the password is the object's business
+"""The longest time that a reconcile is assumed to need from creating an account to its password."""
+PASSWORD = "passwordSecretRef"  # noqa: S105
+"""The item in `status.managed` which says that the LldapUser manages the account's password."""
 
-_ATTRIBUTE = "attributes."  # tells an attribute from a field of its name; no name has a dot
+# In status.managed, a custom attribute gets this prefix if it has the same name as a spec field.
+# The result is unambiguous because attribute names cannot contain a dot.
+_ATTRIBUTE = "attributes."
 
 S = TypeVar("S", UserSpec, GroupSpec)
 
 
 @dataclass(slots=True, kw_only=True)
 class EntryContext(Generic[S]):
-    """One reconcile of a user or group. One thread.
-
-    `lldap_name` is its name as lldap compares it, `words` as people read it. `live` is what was
-    observed last. `before` is what the object owned before this pass, None without a
-    record. `created`: this pass made it.
-    """
+    """The state of one reconcile of an LldapUser or LldapGroup. It is not thread-safe."""
 
     fields: ClassVar[Mapping[str, str]]
     required_field: ClassVar[str]
@@ -46,34 +45,43 @@ class EntryContext(Generic[S]):
     resource: Resource
     spec: S
     lldap_name: str
+    """The username or group name, normalised in the way that lldap compares names."""
     label: str
+    """The name of the account or group for messages, such as "user alice"."""
     desired: DesiredAttributes
     drift: Drift
     cache_view: CacheView
     live: Entry | None = None
+    """The account or group as it was last read, or None if none was found in lldap."""
     before: frozenset[str] | None = None
+    """The names in `status.managed` before this reconcile, or None if there was no such list."""
     created: bool = False
+    """Whether this reconcile created the account or group in lldap."""
     is_edited: bool = False
-    """No earlier pass has acted on this version of the spec."""
+    """Whether this is the first reconcile to act on this generation. It is set only for users."""
     plans: AccessPlans = field(default_factory=AccessPlans)
 
     @property
     def entry(self) -> Entry:
-        """`live`, in the steps that follow its creation or adoption."""
+        """The account or group in lldap. Use this only after it has been created or adopted."""
         assert self.live is not None
         return self.live
 
     def observe(self, entry: Entry | None) -> None:
-        """Take what was read after a change; raises ReasonedError if it is gone."""
+        """Store the account or group that was read back from lldap after a change.
+
+        Raises ReasonedError if `entry` is None, which means that it was deleted in the meantime.
+        """
         if entry is None:
             message = f"{self.label} was deleted in lldap during a change: it is looked at again"
             raise fail(Reason.DEPENDENCY_NOT_READY, message)
         self.live = entry
 
     def persist_status(self, writer: StatusWriter) -> None:
-        """Store the status in the middle of the pass.
+        """Write the status to the API server now, before the reconcile has finished.
 
-        The first status replaces the CRD's default, and Flux calls an object without Ready healthy.
+        If the status has no Ready condition yet, add Ready=Unknown. The first write replaces the
+        CRD's default status, and Flux would treat an object without a Ready condition as healthy.
         """
         if not ready_of(self.resource.status):
             message = f"{self.label} is being set up"
@@ -82,30 +90,35 @@ class EntryContext(Generic[S]):
 
     @property
     def spec_fields(self) -> frozenset[str]:
-        """Fields and attributes that the object owns; what waits for its schema stays ours."""
+        """The names of the fields and attributes that the object manages according to its spec.
+
+        An attribute that is waiting for its LldapAttributeSchema is included only if the object
+        already managed that attribute.
+        """
         names = [name for name in self.fields if self._spec_value(name) is not None]
         waiting = self._managed(self.desired.missing) & (self.before or frozenset())
         return waiting.union(names, self._managed(self.desired.names)) - self.unmanaged_fields
 
     @property
     def unmanaged_fields(self) -> frozenset[str]:
-        """Return what is neither changed nor cleared, by the names of status.managed."""
+        """The fields and attributes that must not be changed, named as in `status.managed`."""
         return frozenset()
 
     @property
     def owned(self) -> frozenset[str]:
-        """All that the object owns when the pass has ended."""
+        """The names that `status.managed` lists after a successful reconcile."""
         return self.spec_fields
 
     @property
     def managed_before_write(self) -> frozenset[str]:
-        """What is recorded as the object's before anything is set."""
+        """The names to put into `status.managed` before any value is written to lldap."""
         return self.spec_fields
 
     def difference(self, live: User | Group, managed: frozenset[str]) -> Update:
-        """Empty when lldap has what the spec asks for.
+        """Return the update that makes `live` match the spec. It is empty if they already match.
 
-        What the spec no longer declares is cleared if this object had set it (`managed`).
+        `managed` names the fields and attributes that this object set earlier. The update clears
+        any of them that have since been removed from the spec.
         """
         update = self._difference(live, managed)
         if not update or not (kept := self.unmanaged_fields):
@@ -119,13 +132,13 @@ class EntryContext(Generic[S]):
         )
 
     def ignored_fields(self) -> list[str]:
-        """Name the declared values that are left alone although lldap has other ones."""
+        """Return the spec fields that differ from lldap but that profilePolicy leaves unchanged."""
         if not (kept := self.unmanaged_fields):
             return []
         return sorted(kept & self.names_in(self._difference(self.entry, frozenset())))
 
     def names_in(self, update: Update) -> frozenset[str]:
-        """Return what the update changes, by the names of status.managed."""
+        """Return the fields and attributes that `update` changes, named as in `status.managed`."""
         fields = (name for name, python in self.fields.items() if python in update.fields)
         return self._managed((*update.insert, *update.remove)).union(fields)
 
@@ -139,11 +152,12 @@ class EntryContext(Generic[S]):
                 fields[python] = spec_value
         others = managed.difference(self.fields)
         attributes = frozenset(name.removeprefix(_ATTRIBUTE) for name in others)
-        # `managed` is read from a status: what no spec can set was never this object's.
+        # Never remove a built-in attribute or one of the operator's own. No spec can set them, so
+        # `status.managed` lists them only if the status was tampered with.
         return Update(fields, *self.desired.changes(live.attributes, attributes - self.built_in))
 
     def dropped(self, managed: frozenset[str]) -> Update:
-        """Return what clears the fields and attributes that `managed` has and the spec lacks."""
+        """Return an update that clears the values named in `managed` but no longer in the spec."""
         live, gone = (
             self.entry,
             managed - self._managed(self.spec.attributes) - self.unmanaged_fields,
@@ -157,7 +171,7 @@ class EntryContext(Generic[S]):
         return Update(fields, remove=tuple(sorted(live.attributes.keys() & names - self.built_in)))
 
     def populated_fields(self, live: User | Group) -> frozenset[str]:
-        """What an object owns that has set all that the user or group has."""
+        """Return the fields and attributes that have a value in lldap and that a spec can set."""
         fields = [name for name, python in self.fields.items() if getattr(live, python)]
         return self._managed(live.attributes.keys() - self.built_in).union(fields)
 
@@ -166,12 +180,12 @@ class EntryContext(Generic[S]):
         return value
 
     def _managed(self, attributes: Iterable[str]) -> frozenset[str]:
-        """The names of attributes in status.managed."""
+        """Convert lldap attribute names to the form in which `status.managed` lists them."""
         return frozenset(_ATTRIBUTE + name if name in self.fields else name for name in attributes)
 
 
 class GroupContext(EntryContext[GroupSpec]):
-    """One reconcile of a group."""
+    """The state of one reconcile of an LldapGroup."""
 
     fields = GROUP_MODEL_FIELDS
     required_field = "displayName"
@@ -179,7 +193,7 @@ class GroupContext(EntryContext[GroupSpec]):
 
 
 class UserContext(EntryContext[UserSpec]):
-    """One reconcile of a user."""
+    """The state of one reconcile of an LldapUser."""
 
     fields = USER_MODEL_FIELDS
     required_field = "email"
@@ -187,15 +201,16 @@ class UserContext(EntryContext[UserSpec]):
 
     @property
     def user(self) -> User:
-        """Return the account of this pass, which must exist by now."""
+        """The lldap account. Use this only after the account has been created or adopted."""
         assert isinstance(self.live, User)
         return self.live
 
     @property
     def unmanaged_fields(self) -> frozenset[str]:
-        """Return the profile if it is the person's.
+        """The profile fields and user-editable attributes if profilePolicy is InitialOnly.
 
-        It stays out of status.managed, so that no release clears a value that leaves the spec.
+        With that policy, the person edits these values in lldap's web UI. They are kept out of
+        `status.managed`, so that no version of the operator clears one when it leaves the spec.
         """
         if self.spec.profile_policy is ProfilePolicy.MANAGE:
             return frozenset()
@@ -205,12 +220,16 @@ class UserContext(EntryContext[UserSpec]):
 
     @property
     def disabled(self) -> Reason | None:
-        """Disabled or Expired, if the account is to have no access."""
+        """The reason Disabled or Expired if the account must be locked out, otherwise None."""
         account = self.live if isinstance(self.live, User) else None
         return self.cache_view.disabled_reason(self.resource, account)
 
     def difference(self, live: User | Group, managed: frozenset[str]) -> Update:
-        """The address of a disabled account is not that of the spec."""
+        """Return the update that makes the account match the spec.
+
+        The e-mail address of a disabled account is left out. The lock-out replaces that address on
+        purpose, so that "Forgot password" cannot reach the person.
+        """
         update = super().difference(live, managed)
         if "email" in update.fields and self.disabled:
             return replace(update, fields={k: v for k, v in update.fields.items() if k != "email"})
@@ -218,21 +237,22 @@ class UserContext(EntryContext[UserSpec]):
 
     @property
     def owned(self) -> frozenset[str]:
-        """Return the declared fields, and the password unless its policy is Ignore."""
+        """The managed fields and attributes, plus the password unless passwordPolicy is Ignore."""
         ignored = self.spec.password_policy is PasswordPolicy.IGNORE
         return self.spec_fields if ignored else self.spec_fields | {PASSWORD}
 
     @property
     def managed_before_write(self) -> frozenset[str]:
-        """Leave the password out if its policy was Ignore until now.
+        """The names to put into `status.managed` before any value is written to lldap.
 
-        Otherwise, after a crash, status.managed would say that the object had begun to set it.
+        The password is left out if passwordPolicy was Ignore until now. Otherwise, after a crash,
+        `status.managed` would wrongly say that the object had already begun to set the password.
         """
         return self.spec_fields if self.password_was_ignored else self.owned
 
     @property
     def secret(self) -> SecretKey:
-        """Where the password is; only Ignore has none."""
+        """The Secret and key that hold the password. Do not use this with passwordPolicy Ignore."""
         assert self.spec.password_secret is not None, (
             "the spec was read with a rule that asks for it"
         )
@@ -240,19 +260,22 @@ class UserContext(EntryContext[UserSpec]):
 
     @property
     def password_was_ignored(self) -> bool:
-        """Whether the policy has been Ignore for this account up to now."""
+        """Whether `status.managed` shows that passwordPolicy was Ignore before this reconcile."""
         return self.before is not None and PASSWORD not in self.before
 
 
 def is_as_created(live: User | Group) -> bool:
-    """Whether nobody can have changed it since we made it, but for the password of a user.
+    """Return whether the timestamps show that the entry was not edited after its creation.
 
-    Our own registration follows the creation within one pass. Somebody who changes the account
-    and then its password leaves no more of a trace, but is not that quick.
+    Setting an account's first password also updates its modification date. So a password change
+    within `RECONCILE_SECONDS` of the creation is assumed to be the operator's own. A person who
+    edits the account and then its password leaves the same timestamps, but is unlikely to be that
+    quick.
     """
     modified = live.modified_date
     if modified is None or modified == live.creation_date:
-        return modified is not None  # some lldaps do not tell
+        # Some lldap versions report no modification date, so an edit cannot be ruled out.
+        return modified is not None
     ours = isinstance(live, User) and modified == live.password_modified_date
     return ours and _seconds(live.creation_date, modified) <= RECONCILE_SECONDS
 

@@ -1,4 +1,8 @@
-"""The pass that users and groups share: observe, create or adopt, then plan and apply each step."""
+"""The reconcile flow that LldapUser and LldapGroup objects share.
+
+The flow finds the object's account or group in lldap, and creates or adopts it if necessary. It
+then plans and applies each step that the user or group reconciler provides.
+"""
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
@@ -48,42 +52,47 @@ Context = EntryContext[Any]
 
 @dataclass(frozen=True, slots=True)
 class Step(Generic[P_contra]):
-    """One concern of a pass.
+    """One part of a reconcile, such as setting the fields or the password.
 
-    `plan` does no I/O. `apply` gets what it returned, under the entry's lock, and returns None or
-    what to wait for. An `independent` step runs whatever has failed, and holds up no other.
-    A step with `runs_after_failure` runs too, but its own failure holds up those that follow.
+    By default a step is skipped if an earlier step has failed, unless that step is `independent`.
     """
 
     plan: Callable[[P_contra], Sequence[Change]]
+    """Returns the changes that are needed, without any I/O."""
     apply: Callable[[P_contra, Any], Outcome | None]
+    """Makes the planned changes while the account or group is locked.
+
+    It returns None when it is done, or an Outcome that says what the object has to wait for.
+    """
     independent: bool = False
+    """If true, the step runs even after a failure, and its own failure stops no later step."""
     runs_after_failure: bool = False
+    """If true, the step runs even after a failure, but its own failure does stop later steps."""
 
 
 class EntryKind(Protocol[P_contra]):
-    """What differs between users and groups."""
+    """The parts of a reconcile that the user reconciler and the group reconciler each provide."""
 
     @property
     def steps(self) -> Sequence[Step[P_contra]]:
-        """What follows the creation or adoption, in order."""
+        """The steps to run, in order, once the account or group has been created or adopted."""
 
     def as_created(self, ctx: P_contra) -> Entry:
-        """The entry that `create` makes, as far as that is known before."""
+        """Return the account or group that `create` would make, without calling lldap."""
 
     def create(self, ctx: P_contra, attributes: Mapping[str, tuple[str, ...]]) -> Entry:
-        """Send it to lldap, and put the answer into the mirror."""
+        """Create the account or group in lldap, add it to the lldap cache, and return it."""
 
     def explain_refusal(self, ctx: P_contra, error: LldapError) -> None:
-        """Raise ReasonedError if more can be said of lldap's refusal than `error` does."""
+        """Raise a more helpful ReasonedError if the cause of lldap's `error` can be found."""
 
     def check_before_write(self, ctx: P_contra) -> None:
-        """Raise the ReasonedError that writing the spec's fields to lldap would end in."""
+        """Raise the ReasonedError that writing the spec to lldap would cause, for a dry run."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class EntryReconciler:
-    """Creates or adopts a user or group, and runs the steps of its kind.
+    """Creates or adopts an account or group in lldap, and then runs the steps of the reconcile.
 
     It is thread-safe as long as each object is reconciled by one thread at a time.
     """
@@ -99,10 +108,11 @@ class EntryReconciler:
     telemetry: Telemetry
 
     def converge(self, ctx: P, kind: EntryKind[P]) -> Outcome | None:
-        """Change lldap to match the spec, and return what a step waits for, if anything.
+        """Change the account or group in lldap to match the spec.
 
-        The caller compares `ctx.live` with the spec afterwards. If the cache shows nothing to do,
-        no call is made and no lock is taken.
+        Return an Outcome if a step has to wait, otherwise None. The caller then compares `ctx.live`
+        with the spec to set the Ready condition. If the lldap cache shows nothing to do, this
+        method sends no request to lldap and takes no lock.
         """
         ctx.live = self._look_up(ctx.resource)
         if self._is_settled(ctx, kind):
@@ -115,15 +125,17 @@ class EntryReconciler:
                 self._reread_schema(ctx)
             try:
                 return self._apply(ctx, kind)
-            except UnknownAttribute:  # deleted since the last read: again without it
+            except UnknownAttribute:
+                # An attribute was deleted from lldap's schema since the last read. Read the schema
+                # again, and retry without that attribute.
                 self._reread_schema(ctx)
                 return self._apply(ctx, kind)
 
     def changes(self, ctx: P, kind: EntryKind[P]) -> list[Change]:
-        """Return what `converge` would apply.
+        """Return the changes that `converge` would make, for a dry run.
 
-        The first dry run of a spec reads from lldap whatever `converge` reads. Later ones use the
-        cache, so that a resync costs no request for each object in dry-run.
+        The first dry run of a spec reads from lldap what `converge` would read. Later dry runs use
+        the lldap cache, so that a resync does not cost a request for each object in dry-run.
         """
         ctx.live = self._look_up(ctx.resource)
         if not self._is_settled(ctx, kind):
@@ -146,6 +158,7 @@ class EntryReconciler:
     def _preview_restore(
         self, ctx: Context, state: RecycleState, planned: list[Change]
     ) -> list[Change]:
+        """Return the changes of a restore from the recycle bin that are not in `planned` yet."""
         descriptions = [
             ctx.dropped(state.managed).describe(is_group=not isinstance(ctx.entry, User)),
             *self.owners.restorer.preview(ctx.resource, ctx.entry, state),
@@ -154,7 +167,11 @@ class EntryReconciler:
         return [Change(each) for each in descriptions if each and each not in said]
 
     def successor_note(self, ctx: Context) -> str:
-        """Return a sentence for the Ready message if the named successor could not take over."""
+        """Return a warning for the Ready message, or an empty string if none is needed.
+
+        The warning says that another object names the same account or group, but would not receive
+        it by a hand-over if this object were deleted.
+        """
         policy = self.ownership.deletion_policy(ctx.resource, ctx.entry)
         return self.transfers.warning(ctx.resource, ctx.entry, policy).lstrip(".; ")
 
@@ -180,14 +197,22 @@ class EntryReconciler:
     # --- observing -------------------------------------------------------------------------
 
     def _look_up(self, resource: Resource) -> Entry | None:
-        """What belongs to the object, whatever its name, else what has the name in its spec."""
+        """Find the object's account or group in the lldap cache.
+
+        Prefer an entry that the object owns, even under another name. Next comes a group that the
+        object may restore from the recycle bin, and last the entry with the name in the spec.
+        """
         named, owned = self.directory.named_by(resource), self.ownership.entries(resource)
         if owned:
             return named if named in owned else owned[0]
         return self.ownership.group_in_bin(resource) or named
 
     def _observe(self, ctx: Context) -> None:
-        """Read the entry for a dry run. A real reconcile meets a new namesake when it creates."""
+        """Refresh `ctx.live` from lldap for a dry run, unless this spec has had a dry run before.
+
+        If the cache has no entry, look the name up in lldap. A real reconcile does not need that
+        request, because its attempt to create the entry fails if the name has just been taken.
+        """
         locks = entry_locks(ctx.resource, [ctx.live] if ctx.live else [])
         with self.directory.reading(ctx.resource, locks):
             if self.attribute_resolver.may_have_appeared(ctx.desired):
@@ -199,7 +224,7 @@ class EntryReconciler:
         ctx.live = self._look_up(ctx.resource)
 
     def _is_settled(self, ctx: P, kind: EntryKind[P]) -> bool:
-        """Whether the mirror shows nothing to do."""
+        """Return whether the lldap cache shows that this reconcile has nothing to change."""
         if ctx.live is None:
             ctx.desired.raise_if_invalid()
         if ctx.live is None or not self.ownership.is_named_as_owner(ctx.resource, ctx.live):
@@ -230,7 +255,9 @@ class EntryReconciler:
         ctx.live = ctx.live and self.directory.reread(ctx.live)
         meant = self._look_up(ctx.resource)
         if (meant and meant.id) != (ctx.live and ctx.live.id):
-            raise StaleObject  # lldap changed meanwhile: again, with the other one's locks
+            # The object now refers to a different account or group than the one that was locked.
+            # Start the reconcile again, so that it takes the right locks.
+            raise StaleObject
         for change in _plan_ownership(ctx, self.adoption.adoption_state(ctx.resource, ctx.live)):
             if not isinstance(change, Adopt):
                 self._create(ctx, kind)
@@ -240,7 +267,12 @@ class EntryReconciler:
                 self._adopt(ctx, change.adoption_state)
 
     def _adopt(self, ctx: Context, adoption_state: AdoptionState) -> None:
-        """Count how often an object of this cluster's id has taken the entry from this one."""
+        """Make the object the owner of an existing account or group.
+
+        If the object had this entry before and lost it to an object with the same cluster id, count
+        that in `status.undoneChanges`. Repeated losses reveal a second operator that runs with the
+        same LLDAP_CLUSTER_ID.
+        """
         resource, owner_attr = ctx.resource, parse_owner(ctx.entry.attributes)
         ctx.observe(self.owners.adopt(resource, ctx.entry, adoption_state))
         is_same_id = (
@@ -251,15 +283,18 @@ class EntryReconciler:
             self.telemetry.undone.add(resource, UndoneType.EDITED, MARK_ATTRIBUTE)
 
     def _restore(self, ctx: Context, state: RecycleState) -> None:
+        """Take the account or group out of the recycle bin, and make the object its owner."""
         resource, dropped = ctx.resource, ctx.dropped(state.managed)
         remembered = {
             LOST_GROUPS: self.owners.restorer.lost_groups(resource, ctx.entry, state),
             "managed": sorted(state.managed & ctx.spec_fields - {ctx.required_field}),
         }
-        resource.status.pop("managed", None)  # The recycle bin knows what was managed.
+        # Replace `status.managed` with the list that was saved in the recycle bin.
+        resource.status.pop("managed", None)
         if kept := {name: values for name, values in remembered.items() if values}:
             resource.status.update(kept)
-            ctx.persist_status(self.status)  # lldap is about to forget them.
+            # Write the status first, because the restore erases these lists from lldap.
+            ctx.persist_status(self.status)
         ctx.observe(self.owners.adopt(resource, ctx.entry, AdoptionState.RESTORE, dropped))
 
     def _owner_attribute(self, owner: Resource, origin: Origin) -> Mapping[str, tuple[str, ...]]:
@@ -287,19 +322,28 @@ class EntryReconciler:
                 ctx.drift.undid(UndoneType.DELETED)
 
     def _recover_lost_create(self, ctx: P, kind: EntryKind[P], error: LldapError) -> Entry:
-        """The entry, if only the answer was lost."""
+        """Return the new account or group if lldap created it although the request failed.
+
+        That happens when the response is lost. If the entry does not exist, raise the error.
+        """
         found = self.directory.read_named_by(ctx.resource)
         if found is None:
             kind.explain_refusal(ctx, error)
             raise error
         if not self.ownership.is_named_as_owner(ctx.resource, found):
-            raise StaleObject  # somebody was faster; the mirror knows it now
+            # Another client created an entry with this name first. The lldap cache has that entry
+            # now, so the next reconcile can decide whether to adopt it.
+            raise StaleObject
         return found
 
     # --- the status ------------------------------------------------------------------------
 
     def _load_record(self, ctx: Context) -> None:
-        """Read the status, which counts for this very entry of this very lldap alone."""
+        """Load `status.managed` into `ctx.before`, and bind the cache view to the entry.
+
+        If the status describes another entry or another lldap server, first discard its list of
+        managed fields and its password state.
+        """
         recorded, status = ctx.resource.recorded, ctx.resource.status
         other = recorded.get("uuid") not in {None, ctx.entry.uuid}
         if other or recorded.get("server") not in {None, self.directory.mirror.server_uuid}:
@@ -310,7 +354,7 @@ class EntryReconciler:
         ctx.cache_view = ctx.cache_view.of(ctx.resource, ctx.entry)
 
     def _record_entry(self, ctx: Context) -> None:
-        """Write into the status which entry the object has, and seal it."""
+        """Put the id, uuid and origin of the account or group into the status, and sign it."""
         resource, entry, status = ctx.resource, ctx.entry, ctx.resource.status
         if self.ownership.has_valid_signature(resource) is False:
             self.telemetry.events.warning(resource, EventReason.RECORD_LOST, RECORD_LOST)
@@ -322,7 +366,7 @@ class EntryReconciler:
         origin = self.ownership.origin(resource, entry)
         if origin is not None:
             status["origin"] = origin.status_word
-        # None, without a key, is left out when it is written.
+        # Without a hash key the signature is None, and the field is left out of the stored status.
         status["seal"] = self.ownership.sign(resource, entry.uuid, origin)
 
     def _finish(self, ctx: Context) -> None:
@@ -334,10 +378,13 @@ def _has_plans(ctx: P, steps: Sequence[Step[P]]) -> bool:
     try:
         return any(step.plan(ctx) for step in steps)
     except ReasonedError:
-        return True  # A refusal counts only by what lldap has now.
+        # The error is based on cached data. Report work to do, so that the reconcile reads lldap
+        # again before it reports the error.
+        return True
 
 
 def _plan_ownership(ctx: Context, adoption_state: AdoptionState) -> list[Change]:
+    """Return the change that creates, adopts or restores the entry, if one is needed."""
     if adoption_state is AdoptionState.OURS:
         return []
     if adoption_state is AdoptionState.FREE:
@@ -345,7 +392,9 @@ def _plan_ownership(ctx: Context, adoption_state: AdoptionState) -> list[Change]
         ctx.desired.raise_if_schema_missing(ctx.label)
         return [Create(f"create {ctx.label}")]
     if GRANTS_ATTRIBUTE not in ctx.entry.attributes and adoption_state is AdoptionState.ADOPT:
-        ctx.desired.raise_if_invalid()  # otherwise there may be something to revoke
+        # Do not adopt an entry for a spec with an invalid attribute value. An account with the
+        # attribute `kubernetes-grants` is exempt, because it may have groups to be revoked.
+        ctx.desired.raise_if_invalid()
     raise_if_protected(ctx.cache_view, ctx.resource.namespace, ctx.entry)
     if adoption_state is AdoptionState.RESTORE:
         return [Adopt(f"restore {ctx.label} from the recycle bin", adoption_state)]
@@ -353,7 +402,11 @@ def _plan_ownership(ctx: Context, adoption_state: AdoptionState) -> list[Change]
 
 
 def _plan_steps(ctx: P, steps: Sequence[Step[P]]) -> list[Change]:
-    """Raise a step's refusal, or report it after the changes that do not wait for that step."""
+    """Return the planned changes of all steps, for a dry run.
+
+    If a step raises ReasonedError, list that error after the changes that would still be made. If
+    there are no such changes to show, raise the error.
+    """
     changes, refusal = list[Change](), None
     for step in steps:
         if step.independent or step.runs_after_failure or refusal is None:

@@ -1,4 +1,4 @@
-"""Decides what becomes of a user or group when its object is deleted. It does no I/O."""
+"""Decides, without I/O, what happens to an account or group in lldap when its object is deleted."""
 
 import enum
 from dataclasses import dataclass
@@ -14,55 +14,70 @@ Refusal = tuple[Reason, str]
 
 
 class Action(enum.Enum):
-    """What is done with the entry."""
+    """What happens to an account or group in lldap when its object is deleted."""
 
     DELETE = enum.auto()
-    RECYCLE = enum.auto()  # It goes into the recycle bin.
-    RETAIN = enum.auto()  # It stays without an owner.
-    TRANSFER = enum.auto()  # It stays with the successor.
-    PROTECT = enum.auto()  # It is the object's, which may not change it.
-    IGNORE = enum.auto()  # It is not the object's.
+    """Delete the account or group in lldap."""
+    RECYCLE = enum.auto()
+    """Move the account or group to the recycle bin, from which it can be restored."""
+    RETAIN = enum.auto()
+    """Keep the account or group in lldap, without an owner."""
+    TRANSFER = enum.auto()
+    """Keep the account or group in lldap, and make another object (the successor) its owner."""
+    PROTECT = enum.auto()
+    """Keep the account, because it is in a built-in group and the namespace may not change it."""
+    IGNORE = enum.auto()
+    """Leave the entry alone, because it is not owned, is built in, or is in the recycle bin."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class DeletionFacts:
-    """Holds all that the decision knows about an entry and its deleted object."""
+    """The input of `decide_deletion`, about one account or group and its deleted object."""
 
     entry: Entry
     is_owned: bool = True
     built_in: Refusal | None = None
-    """This is set for the operator's own account, and for a built-in group."""
+    """The reason and message for not deleting the operator's own account or a built-in group.
+
+    It is None for any other account or group.
+    """
     protecting_groups: tuple[str, ...] = ()
+    """The account's built-in groups that keep the object's namespace from changing the account."""
     suspended_groups: tuple[Resource, ...] = ()
-    """These objects of the protecting groups are paused or in dry-run, and no other is active."""
+    """The LldapGroups of `protecting_groups` if all are paused or in dry-run, otherwise empty."""
     successor: Resource | None = None
-    """This object can take over now."""
+    """The object that can become the new owner right now, or None if there is no such object."""
     suspended_successors: tuple[Resource, ...] = ()
+    """The objects that could become the new owner if they were not paused or in dry-run."""
     invitation: Invitation | None = None
+    """The object that the successor annotation names, or None without that annotation."""
     retains: bool = False
-    """The deletion policy, written or not, is Retain."""
+    """Whether the effective deletion policy is Retain, either from the spec or by default."""
     says_retain: bool = False
+    """Whether the spec explicitly sets deletionPolicy to Retain."""
     has_recycle_bin: bool = False
 
 
 @dataclass(frozen=True, slots=True)
 class Deletion:
-    """The plan for one entry.
-
-    `words` are for a dry run, and empty if the spec says all. `refusal` says why the entry is left
-    alone. Nothing happens while the objects in `waits_for` are paused or in dry-run.
-    """
+    """The decision about one account or group whose object is being deleted."""
 
     entry: Entry
     action: Action
     description: str = ""
+    """The text that a dry run shows.
+
+    It is empty if the entry is ignored, or simply stays as `deletionPolicy: Retain` asks.
+    """
     successor: Resource | None = None
     refusal: Refusal | None = None
+    """The reason and message to report if the entry is left alone, or None to report nothing."""
     waits_for: tuple[Resource, ...] = ()
+    """The paused or dry-run objects that the deletion has to wait for."""
 
 
 def decide_deletion(facts: DeletionFacts) -> Deletion:
-    """Decide for the real reconcile and for the dry run alike."""
+    """Decide what happens to the account or group. Real deletions and dry runs both use this."""
     entry, name = facts.entry, describe_entry(facts.entry)
     if recycle_state(entry):
         return Deletion(entry, Action.IGNORE)

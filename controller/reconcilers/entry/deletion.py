@@ -1,4 +1,4 @@
-"""Carries out what becomes of a user or group when its object is deleted."""
+"""Deletes, recycles, retains or hands over an account or group when its object is deleted."""
 
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -35,9 +35,9 @@ from lldap import Group, Refused, User
 
 @dataclass(frozen=True, kw_only=True)
 class EntryDeletion:
-    """Holds the steps that the deletions of users and groups share.
+    """The deletion logic that LldapUser and LldapGroup objects share.
 
-    One thread at a time works on an object.
+    It is thread-safe as long as each object is reconciled by one thread at a time.
     """
 
     settings: Settings
@@ -54,37 +54,44 @@ class EntryDeletion:
     cache_view: Callable[[], CacheView]
 
     def retains(self, resource: Resource) -> bool:
-        """Tell from the caches whether the policy, written or not, is Retain."""
+        """Return whether the effective deletion policy is Retain, judging by cached data."""
         owned = next(iter(self.ownership.entries(resource)), None)
         return self.ownership.deletion_policy(resource, owned) is DeletionPolicy.RETAIN
 
     def needs_lldap(self, resource: Resource) -> bool:
-        """Return whether the deletion has to wait for lldap, even if nobody's access changes."""
+        """Return whether the finalizer must wait out an lldap outage even if no access changes."""
         return self.is_counted(resource) or not self.stays_without_successor(resource)
 
     def is_counted(self, resource: Resource) -> bool:
-        """Return whether the guard against mass deletion has to record this deletion in lldap."""
+        """Return whether this deletion must be recorded in lldap, to detect a mass deletion."""
         return bool(self.settings.mass_deletion_threshold) and "uuid" in resource.recorded
 
     def stays_without_successor(self, resource: Resource) -> bool:
-        """Return whether the entry is retained, and no invitation has to be written for it."""
+        """Return whether the account or group is retained and the object names no successor."""
         return self.retains(resource) and self.transfers.invitation(resource) is None
 
     def entry_of(self, resource: Resource) -> Entry | None:
-        """Return the cached entry that the object owns, or owned before it was restored."""
+        """Return the object's account or group from the lldap cache, or None if it has none.
+
+        This includes an entry whose owner attribute names an earlier object with the same namespace
+        and name, as happens when the object is restored from a backup.
+        """
         named = self.directory.named_by(resource)
         restored = named if named and self.ownership.is_restored(resource, named) else None
         return next(iter(self.ownership.entries(resource)), restored)
 
     def reread_for_dry_run(self, resource: Resource) -> None:
-        """Read the entry from lldap as the deletion would, unless a dry run has done so."""
+        """Refresh the cached account or group from lldap, unless this spec has had a dry run."""
         entry = self.entry_of(resource)
         if entry is not None and not is_repeated_dry_run(resource):
             with self.directory.reading(resource, entry_locks(resource, [entry])):
                 self.directory.reread(entry)
 
     def preview(self, resource: Resource) -> Deletion | None:
-        """Decide from the caches what would become of the entry, if the object has one."""
+        """Return what deleting the object would do, judging by cached data, for a dry run.
+
+        Return None if the object has no account or group.
+        """
         entry = self.entry_of(resource)
         if entry is None:
             return None
@@ -96,30 +103,40 @@ class EntryDeletion:
         return replace(deletion, description=f"{deletion.description} ({loss})")
 
     def release(self, resource: Resource) -> None:
-        """Hand the entry over or take its owner attribute off, and change nothing else."""
+        """Give up ownership of the account or group, without deleting it or changing any access.
+
+        If another object can take the entry over, that object becomes the owner.
+        """
         with self.observing(resource) as entries:
             for entry in entries:
                 self.apply(resource, self.plan(resource, entry, retain=True, may_wait=False))
 
     @contextmanager
     def observing(self, resource: Resource) -> Iterator[list[Entry]]:
-        """Lock and read the entries that the object owns, or else the one that it names."""
+        """Lock the object's entries (accounts or groups), and yield them as read from lldap.
+
+        If the object owns no entry, yield the entry with the name in its spec, if that exists.
+        """
         owned = self.ownership.entries(resource)
         locks = entry_locks(resource, owned)
         with self.directory.writing(resource, locks):
             if entry_locks(resource, self.ownership.entries(resource)) != locks:
-                raise StaleObject  # lldap has changed. The next attempt takes the right locks.
-            # The cache may show no owned entry, as after a lost create response.
+                # The object's entries changed while this thread waited for the locks. Start again,
+                # so that the right locks are taken.
+                raise StaleObject
+            # If the cache shows no owned entry, look the name up in lldap. The entry may exist
+            # although the response to its creation was lost.
             found = [self.directory.reread(each) for each in owned] or [self._find(resource)]
             yield [entry for entry in found if entry is not None]
 
     def plan(
         self, resource: Resource, entry: Entry, *, retain: bool, may_wait: bool = True
     ) -> Deletion:
-        """Decide what becomes of the entry. With `retain` it is never deleted.
+        """Decide what happens to the account or group. If `retain` is true, it is never deleted.
 
-        The API server is asked for a successor. Raises ReasonedError Deleting if the answer depends
-        on an object that is paused or in dry-run.
+        A possible successor is confirmed with the API server, because the informer cache may lag.
+        If `may_wait` is true and the decision depends on an LldapGroup that is paused or in
+        dry-run, raise a ReasonedError with reason Deleting.
         """
         facts = self._facts(resource, entry, is_owned=self.ownership.is_ours(resource, entry))
         facts = replace(facts, retains=retain or facts.retains)
@@ -161,7 +178,11 @@ class EntryDeletion:
         )
 
     def wait_for_turn(self, resource: Resource, entry: Entry) -> None:
-        """Raise ReasonedError Deleting while the deletion in lldap has to wait."""
+        """Raise a ReasonedError with reason Deleting if the entry may not be deleted in lldap yet.
+
+        The deletion waits for a successor that is paused or in dry-run, for the deletion delay, for
+        the rate limit, and for a successor that is not in the informer cache yet.
+        """
         delay, label = self.settings.deletion_delay_seconds, describe_entry(entry)
         loss = self.bin.describe_loss(entry, "then")
         raise_if_successor_suspended(
@@ -182,7 +203,9 @@ class EntryDeletion:
             cached = resource.resource_version
             reread(self.kube, resource)
             if resource.resource_version != cached:
-                raise StaleObject  # the informer lags, and may lack a successor too
+                # The informer cache is behind the API server, so it may also be missing an object
+                # that should take the entry over.
+                raise StaleObject
         self.rate_limiter.pass_or_wait(resource, label, loss)
         if key := self.live_successors.find(
             resource, entry, self.ownership.owns_group, overdue_seconds=-left
@@ -195,13 +218,15 @@ class EntryDeletion:
             )
 
     def apply(self, resource: Resource, deletion: Deletion) -> None:
-        """Carry out the plan. Call `wait_for_turn` before a DELETE."""
+        """Carry out the decision in lldap. For `Action.DELETE`, call `wait_for_turn` first."""
         entry = deletion.entry
         if deletion.action is Action.DELETE:
             self._delete(resource, entry)
         elif deletion.action is Action.RECYCLE:
             self._recycle(resource, entry)
-        elif recycle_state(entry):  # The answer to the call that put it there may have been lost.
+        elif recycle_state(entry):
+            # An earlier attempt moved the entry to the recycle bin. If lldap's response was lost,
+            # that attempt did not enqueue the entry, so enqueue it now.
             self.bin.enqueue(entry)
         elif deletion.action is Action.RETAIN:
             self._retain(resource, entry)
@@ -212,7 +237,12 @@ class EntryDeletion:
             self.telemetry.report_left_alone(resource, reason, describe_entry(entry), why)
 
     def _find(self, resource: Resource) -> Entry | None:
-        """Read the named entry. An object that was restored and deleted unseen takes it back."""
+        """Read the account or group with the name in the object's spec from lldap.
+
+        An object may be restored from a backup and then deleted before it has taken its entry back.
+        The owner attribute then still names the earlier object. If permitted, take the entry back
+        here, so that the deletion policy applies to it.
+        """
         entry = self.directory.read_named_by(resource)
         if entry is None or not (resource.deleting and self.ownership.is_restored(resource, entry)):
             return entry
@@ -231,7 +261,10 @@ class EntryDeletion:
         return None
 
     def refetch_and_check_finalizer(self, resource: Resource) -> bool:
-        """Ask the API server, because the previous reconcile may have finished the deletion."""
+        """Read the object from the API server, and return whether it still has the finalizer.
+
+        The cached object can be outdated if the previous reconcile already finished the deletion.
+        """
         reread(self.kube, resource)
         return kind_of(resource).finalizer in resource.finalizers
 
@@ -258,7 +291,7 @@ class EntryDeletion:
         self.bin.enqueue_deleted_with(resource)
 
     def _managed(self, resource: Resource, entry: Entry) -> frozenset[str]:
-        """Return the fields and attributes that the object has set in this very entry."""
+        """Return the fields and attributes that the object has set in the entry with this uuid."""
         fact, status = self.pending.get(resource), resource.recorded
         made = fact.names if isinstance(fact, MadeAccount) and fact.uuid == entry.uuid else ()
         recorded = status.get("managed") if status.get("uuid") == entry.uuid else None
@@ -276,7 +309,8 @@ class EntryDeletion:
     def _transfer(self, resource: Resource, entry: Entry, successor: Resource) -> None:
         self.owners.hand_over(resource, entry, successor)
         if resource.recorded.get("uuid") == entry.uuid:
-            # What the successor does not declare is cleared.
+            # Pass `status.managed` on to the successor, so that the successor clears the values
+            # that its own spec does not have.
             names = frozenset(resource.recorded.get("managed") or ())
             self.pending.made(successor, MadeAccount(entry.uuid, names))
         self.directory.reread(entry)

@@ -1,4 +1,4 @@
-"""The step that sets the fields and attributes of a user or group."""
+"""The reconcile step that writes the fields and attributes of an account or group to lldap."""
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
@@ -19,7 +19,7 @@ from lldap import Group, LldapError
 
 @dataclass(frozen=True, kw_only=True)
 class FieldWriter:
-    """Sets the declared fields and attributes, and clears those that left the spec.
+    """Writes the spec's fields and attributes to lldap, and clears those removed from the spec.
 
     It is thread-safe as long as each object is reconciled by one thread at a time.
     """
@@ -33,16 +33,18 @@ class FieldWriter:
     def step(
         self, refuse: Callable[[P], None], explain: Callable[[P, LldapError], None]
     ) -> Step[P]:
-        """Return the step.
+        """Build the reconcile step that updates the fields and attributes.
 
-        `refuse` raises if the object may not make the change. `explain` raises a better error than
-        the one with which lldap refused it, if it knows one.
+        `refuse` is called when an update is planned, and raises if the object may not make it.
+        `explain` is called when lldap rejects the update, and may raise a more helpful error.
         """
 
         def plan(ctx: P) -> list[Change]:
             ctx.desired.raise_if_invalid()
             update = ctx.difference(ctx.entry, self._managed_before(ctx))
-            if not update:  # status.managed may still have to follow the spec
+            if not update:
+                # lldap matches the spec, but `status.managed` may still need an update. A change
+                # without a description makes `apply` run, and is not shown in a dry run.
                 return [] if ctx.before == ctx.owned else [Change("")]
             refuse(ctx)
             return [SetFields(update.describe(is_group=isinstance(ctx.entry, Group)), update)]
@@ -53,17 +55,19 @@ class FieldWriter:
                     self._set(ctx, change, explain)
             ctx.resource.status["managed"] = sorted(ctx.managed_before_write)
             if ctx.created and PASSWORD in ctx.owned:
-                # Recording the password changes the account. After a crash, its dates would no
-                # longer show that all its fields are this object's.
+                # Write `status.managed` now. The password step will change the new account's
+                # modification date. After a crash, `is_as_created` could then no longer show that
+                # this object set all of the account's fields.
                 ctx.persist_status(self.status)
 
         return Step(plan, apply)
 
     def _managed_before(self, ctx: Context) -> frozenset[str]:
-        """Return the fields and attributes that this object has set.
+        """Return the names of the fields and attributes that this object has set in lldap.
 
-        Without status.managed, that is what this process knows to have set, or everything in an
-        entry that the operator created and nobody has changed since.
+        They normally come from `status.managed`. If that list is missing, use the names that this
+        process remembers from the creation or hand-over. Failing that, if the operator created the
+        entry and it has not been edited since, assume that the object set all of its values.
         """
         if ctx.before is not None:
             return ctx.before
@@ -79,7 +83,8 @@ class FieldWriter:
             (self._managed_before(ctx) - ctx.unmanaged_fields) | ctx.managed_before_write,
         )
         ctx.drift.differs()
-        # New names go into the status first: a crash must not leave values that nobody removes.
+        # Add new names to `status.managed` before writing their values. Otherwise a crash could
+        # leave values in lldap that are not cleared when they are later removed from the spec.
         if not names <= frozenset(resource.recorded.get("managed") or ()):
             resource.status["managed"] = sorted(names)
             ctx.persist_status(self.status)
@@ -88,7 +93,8 @@ class FieldWriter:
         except LldapError as error:
             explain(ctx, error)
             raise
-        # The address comes last, so that it is not the one that the short list drops.
+        # Report the e-mail address last. `status.undoneChanges` keeps only the newest few items,
+        # and a reverted address must not be the item that is dropped.
         for name in sorted(ctx.names_in(change.update), key=lambda each: (each == "email", each)):
             ctx.drift.undid(UndoneType.EDITED, name)
         reason = EventReason.DRIFT if ctx.drift.is_found else EventReason.UPDATED

@@ -1,4 +1,4 @@
-"""The LDAP object classes that the configuration names: lldap gives them to all users or groups."""
+"""Adds the configured LDAP object classes to lldap, which applies them to all users or groups."""
 
 import logging
 
@@ -9,7 +9,10 @@ _LOG = logging.getLogger("controller.objectclasses")
 
 
 def add_object_classes(settings: Settings, client: Client) -> None:
-    """Add what lldap lacks, and remove nothing. A failure is told, and holds nothing up."""
+    """Add the configured object classes that lldap does not have yet, and never remove any.
+
+    An error from lldap is logged instead of raised, and the next resync tries again.
+    """
     desired = {
         Target.USER: settings.user_object_classes,
         Target.GROUP: settings.group_object_classes,

@@ -1,4 +1,4 @@
-"""Changes who owns a user or group in lldap: adoption, hand-over and retention."""
+"""Changes which object owns an account or group in lldap, by writing its owner attribute."""
 
 import datetime
 from dataclasses import dataclass
@@ -29,7 +29,10 @@ from lldap import Group
 
 @dataclass(frozen=True, kw_only=True)
 class OwnerWriter:
-    """Writes each change of owner in one call to lldap. The caller holds the entry's lock."""
+    """Writes the owner attribute of an account or group, in one lldap request for each change.
+
+    The caller must hold the lock of that account or group.
+    """
 
     directory: LiveDirectory
     ownership: Ownership
@@ -43,9 +46,11 @@ class OwnerWriter:
         adoption_state: AdoptionState,
         dropped: Update | None = None,
     ) -> Entry | None:
-        """Make the object the owner, and return the entry as it is then.
+        """Make `resource` the owner of the account or group, and return it as read back from lldap.
 
-        A restore sends `dropped` in the same call, so that no crash can leave a key behind.
+        For a restore from the recycle bin, `dropped` clears the values that the spec no longer has.
+        It is sent in the same request as the new owner, so that a crash cannot leave an old value,
+        such as an SSH key, on the restored account.
         """
         former, state = former_owner(resource, entry), recycle_state(entry)
         origin = self.ownership.signed_origin(resource, entry)
@@ -71,11 +76,13 @@ class OwnerWriter:
         if taken_from is None:
             resource.status.pop(TAKEN_FROM, None)
         if adoption_state not in {AdoptionState.UNMARKED, AdoptionState.RESTORE}:
-            resource.status.pop("managed", None)  # The list was about another entry.
+            # The object did not own this entry until now, so an existing `status.managed` does not
+            # describe it.
+            resource.status.pop("managed", None)
         return adopted
 
     def hand_over(self, resource: Resource, entry: Entry, successor: Resource) -> None:
-        """Make the successor the owner. The entry keeps its origin."""
+        """Make `successor` the owner, keeping the entry's origin (created or adopted)."""
         origin = self.ownership.origin(resource, entry) or Origin.ADOPTED
         note = former_owner_values(None, self.ownership.taken_from(resource, entry))
         self._write(entry, str(self.ownership.new_owner_attribute(successor, origin)), note)
@@ -87,7 +94,11 @@ class OwnerWriter:
         invitation: Invitation | None,
         deleted_at: datetime.datetime | None,
     ) -> None:
-        """Replace the owner by a note of it, and by an invitation for a named successor."""
+        """Remove the object as the owner, and record it in the attribute `kubernetes-former-owner`.
+
+        If there is an `invitation`, write it to the owner attribute. It reserves the account or
+        group for the object that the successor annotation names.
+        """
         origin = self.ownership.origin(resource, entry) or Origin.ADOPTED
         owner_attr = self.ownership.new_owner_attribute(resource, origin)
         email = min(real_addresses(resource.spec.get("email")), default="")
@@ -111,14 +122,19 @@ class OwnerWriter:
         also = also or Update()
         update = Update(also.fields, insert, (*remove, *also.remove))
         if not update.remove and all(entry.attributes.get(k) == v for k, v in insert.items()):
-            return  # An earlier attempt has written it.
+            # lldap already has these values, for example from an earlier attempt.
+            return
         if note:
             self.directory.write_own(entry, FORMER_OWNER_SHAPE, update)
         else:
             self.directory.update(entry, update)
 
     def _warn_of_namesake_in_bin(self, resource: Resource, group: Group) -> None:
-        """A group that somebody made as first aid keeps a revert from restoring the original."""
+        """Warn if the object adopted a new group while its original group is in the recycle bin.
+
+        After an accidental deletion, an admin may create a group of the same name by hand. When the
+        LldapGroup is applied again, it adopts that group instead of restoring the original.
+        """
         if original := self.ownership.namesake_in_bin(resource, group):
             self.events.warning(
                 resource,

@@ -1,4 +1,4 @@
-"""Keeps the plan of an account's access within one pass, so that it is not made again and again."""
+"""Caches the plan of an account's group memberships, so that one reconcile can reuse it."""
 
 from dataclasses import dataclass, replace
 
@@ -9,17 +9,17 @@ from lldap import User
 
 @dataclass(slots=True)
 class AccessPlans:
-    """Plans for the steps of one pass. One thread uses it."""
+    """The latest `AccessPlan` (groups to join and leave) of one reconcile. Not thread-safe."""
 
     _last: tuple[CacheView, AccessPlan] | None = None
     _is_current: bool = False
 
     def expire(self) -> None:
-        """Note that a call is made, during which the caches may change."""
+        """Mark the cached plan as outdated, because the caches can change while a step does I/O."""
         self._is_current = False
 
     def current(self, view: CacheView, user: User) -> AccessPlan:
-        """Return the plan for all groups. It is made anew if anything has happened since."""
+        """Return the account's membership plan, recomputing it if its inputs may have changed."""
         if self._last is not None and self._is_current:
             made_with, plan = self._last
             is_same = made_with is view and plan.account.user is user
@@ -30,9 +30,10 @@ class AccessPlans:
         return plan
 
     def after_creation(self, view: CacheView, user: User) -> AccessPlan:
-        """Return the plan with which to compare an account that this pass has created.
+        """Return the membership plan for the final check of an account that was just created.
 
-        If the account has exactly the groups and the record of the last plan, its decisions stand.
+        If the account has exactly the groups and the record of grants that the previous plan asked
+        for, reuse that plan's decisions instead of computing them again.
         """
         if self._last is not None and self._last[0] is view:
             plan, account = self._last[1], view.account(user)

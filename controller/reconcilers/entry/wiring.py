@@ -19,7 +19,7 @@ from controller.reconcilers.recyclebin.restorer import Restorer
 
 @dataclass(frozen=True, kw_only=True)
 class EntryDependencies:
-    """Holds the parts that create, adopt, update and delete a user or group."""
+    """The components that create, adopt, update and delete accounts and groups in lldap."""
 
     attribute_resolver: AttributeResolver
     adoption: AdoptionRules
