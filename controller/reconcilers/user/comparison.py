@@ -1,4 +1,4 @@
-"""Compares an LldapUser with the account that lldap was seen to have. Nothing here does I/O."""
+"""Compares an LldapUser with its account as last read from lldap. This module does no I/O."""
 
 from dataclasses import dataclass
 
@@ -19,24 +19,24 @@ _PASSWORD_DIFFERENCES = {
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class UserDifferences:
-    """Says how an account differs from its LldapUser. Groups are given by name."""
+    """The differences between an lldap account and its LldapUser. Groups are given by name."""
 
     account: list[str]
-    """Differences in fields, attributes and password, in words."""
+    """Phrases for the Ready message about differing fields, attributes and the password."""
     password_note: str
-    """What else people should know about the password. It does not make a user unready."""
+    """Extra text about the password for the Ready message. It does not affect readiness."""
     password_command: str
-    """The sentence with the command that shows the first password."""
+    """A sentence with the command that prints the account's initial password, or empty."""
     surplus_groups: list[str]
-    """Groups that the account is in although it has to leave them."""
+    """The groups that the account should have left but is still in."""
     protected_groups: list[str]
-    """Those among them that this namespace may no longer take the account out of."""
+    """The surplus groups from which the LldapUser's namespace may no longer remove the account."""
     missing_groups: dict[str, Cause]
-    """Groups of spec.groups that the account was not given. They do not make a user unready."""
+    """The groups in spec.groups that were not granted, with the cause. They do not block Ready."""
 
     @property
     def not_ready(self) -> list[str]:
-        """Return the differences that keep the user from being Ready, in words."""
+        """Phrases that describe the differences which keep the LldapUser from being Ready."""
         surplus = [f"it is still in {list_names(self.surplus_groups)}"]
         return self.account + (surplus if self.surplus_groups else [])
 

@@ -1,4 +1,4 @@
-"""Deletes an LldapUser, as the table in docs/reference/access.md says."""
+"""Handles the deletion of an LldapUser. See "Deleting an LldapUser" in docs/reference/access.md."""
 
 from collections.abc import Callable
 from contextlib import suppress
@@ -60,13 +60,15 @@ NAMESPACE_CHECK_SECONDS = 15.0
 
 @dataclass(frozen=True, kw_only=True)
 class UserDeletion:
-    """Tells the deletion path what becomes of an account, its groups and its generated Secret.
+    """Decides and applies what happens to an account when its LldapUser is deleted.
 
-    One thread at a time works on an object. `begin` starts a pass, or raises for an invalid spec.
+    This covers the account, its groups and its generated Secret. The class is thread-safe as long
+    as each object is reconciled by one thread at a time.
     """
 
     cache_view: Callable[[], CacheView]
     begin: Callable[[Resource], UserContext]
+    """Builds the context of a reconcile, and raises ReasonedError if the spec is invalid."""
     entries: EntryDeletion
     queues: Queues
     members: MembershipWriter
@@ -75,10 +77,12 @@ class UserDeletion:
     events: EventRecorder
 
     def deletion_effect(self, resource: Resource) -> Effect:
-        """Wait for lldap unless the account stays and already has the access of its last spec.
+        """Return `Effect.ACCESS` if the finalizer must wait while lldap is down.
 
-        Such an account still waits if the guard against mass deletion has to count it. While lldap
-        is down, that decision can take one dry-run request to the API server.
+        There is no need to wait if the account is retained, has no named successor, and already has
+        the access that the final spec asks for. Such an account may still wait so that the guard
+        against mass deletion can count it. While lldap is down, deciding that can take one dry-run
+        request to the API server.
         """
         waits = (
             not self.entries.stays_without_successor(resource)
@@ -88,13 +92,15 @@ class UserDeletion:
         return Effect.ACCESS if waits else Effect.BOOKKEEPING
 
     def _waits_to_be_counted(self, resource: Resource) -> bool:
-        """Return whether a retained account keeps its finalizer until the guard has counted it.
+        """Return whether this deletion must wait to be counted by the mass-deletion guard.
 
-        Without the wait, a prune that also stops lldap could stay below the guard's threshold, and
-        the other accounts of that prune would lose their passwords.
+        Deletions of retained accounts are counted in lldap too. Without the wait, a GitOps prune
+        that also stops lldap could stay below the guard's threshold, and the other pruned accounts
+        would lose their passwords.
 
-        The exception is an application's account in a Terminating namespace. lldap often runs in
-        the same namespace, and cannot start again until that namespace is gone.
+        The exception is an application's account (passwordPolicy Manage or Generate) in a
+        Terminating namespace while lldap is down. lldap often runs in the same namespace, and
+        cannot start again until that namespace is gone.
         """
         if not self.entries.is_counted(resource):
             return False
@@ -103,7 +109,7 @@ class UserDeletion:
         if not self.entries.directory.gate.is_open and self._is_namespace_terminating(resource):
             return False
         if not is_suspended(resource):
-            # If the namespace is deleted after this object, no watch event reports that.
+            # Check again later, because no watch event arrives if the namespace starts terminating.
             self.queues.set_timer(resource, NAMESPACE_CHECK_SECONDS)
         return True
 
@@ -122,9 +128,11 @@ class UserDeletion:
         return False
 
     def plan_deletion(self, resource: Resource) -> list[Change]:
-        """List what would become of the account, and the groups that it would leave if it stays."""
+        """Return the changes that deleting the LldapUser would make, for a dry run."""
         cached = self.entries.entry_of(resource)
-        # While an account waits for its password, a group given in lldap decides what it joins.
+        # An account whose password has not been replaced yet joins no group while its LldapUser
+        # exists. Which groups it joins afterwards depends on its current groups, so read them from
+        # lldap.
         waits = isinstance(cached, User) and awaits_new_password(resource, cached)
         if waits or self.deletion_effect(resource) is Effect.ACCESS:
             self.entries.reread_for_dry_run(resource)
@@ -142,8 +150,12 @@ class UserDeletion:
         return changes
 
     def finalize(self, resource: Resource) -> None:
-        """Delete the account and then its Secret, unless a rule lets them stay."""
-        self.queues.set_expiry_timer(resource)  # The account may expire while the deletion waits.
+        """Delete, recycle, retain or hand over the account of a deleted LldapUser.
+
+        The generated Secret is deleted too if the account is gone and the policy is not Retain.
+        """
+        # Set the timer for spec.expiresAt, because the account may expire while the deletion waits.
+        self.queues.set_expiry_timer(resource)
         retain = self.entries.retains(resource)
         with self.entries.observing(resource) as found:
             for user in found:
@@ -164,13 +176,18 @@ class UserDeletion:
             self.logins.generated.delete(resource)
 
     def release(self, resource: Resource) -> None:
-        """Leave the account and its Secret as they are, without an owner."""
-        if not resource.deleting:  # The object belongs to another instance now.
+        """Give up ownership of the account, without deleting it or its generated Secret."""
+        if not resource.deleting:
+            # The LldapUser was not deleted, but has moved to another operator instance.
             self.logins.generated.release(resource)
         self.entries.release(resource)
 
     def changes(self, resource: Resource, user: User, *, retaining: bool = True) -> list[Change]:
-        """List what still changes for an account that stays or, without `retaining`, that waits."""
+        """Return the changes to groups and lock-out that the deleted LldapUser still has to make.
+
+        `retaining` is true if the account stays in lldap, and false if it is going to be deleted or
+        moved to the recycle bin.
+        """
         view = assume_admitted(self._view_for(resource, user, retaining), resource)
         return self._plan_last_spec(view, resource, user)
 
@@ -185,7 +202,7 @@ class UserDeletion:
         ]
 
     def _plan_repair(self, view: CacheView, resource: Resource, user: User) -> list[Change]:
-        """Say whether an account gets a password if it stays and its lock-out ends."""
+        """Describe whether a retained account gets a new password when its lock-out ends."""
         is_enabled = self._enabling_context(view, user) is not None
         if not (is_enabled or _was_locked_out_for_deletion(user)):
             return []
@@ -201,7 +218,11 @@ class UserDeletion:
         return [Change("set the password from the Secret")]
 
     def _release_unused_secrets(self, resource: Resource) -> None:
-        """Keep the Secrets if the password policy was changed together with the deletion."""
+        """Give up the generated Secrets if passwordPolicy no longer generates a password.
+
+        The policy may have been changed just before the deletion, with no reconcile in between. The
+        Secrets must then outlive the LldapUser.
+        """
         if policy_of(resource) not in GENERATING:
             self.logins.generated.release(resource)
 
@@ -217,23 +238,29 @@ class UserDeletion:
         self.members.recount(view, view.groups(view.mirror.groups_of(user.id)))
 
     def _undo_lock_out(self, resource: Resource, user: User) -> None:
-        """Repair a password that was replaced for a deletion which was then withdrawn."""
+        """Repair the password if a deletion had replaced it, but the account is now retained."""
         if _was_locked_out_for_deletion(user):
             self._repair_password(resource, user, "its deletion had begun and")
 
     def _enable(self, ctx: UserContext) -> None:
-        """Give the address back, since no object will know it any more."""
+        """Enable a retained account again, and restore its e-mail address and password if possible.
+
+        This cannot wait, because the real address is in the spec and is lost with the LldapUser.
+        """
         directory = self.entries.directory
         if changes := self.logins.plan_enabling(ctx):
             self.logins.apply_lock(ctx, changes)
-        with suppress(ConstraintViolation):  # An address that is taken holds up no deletion.
+        # If another account has taken the e-mail address, the deletion must still go ahead.
+        with suppress(ConstraintViolation):
             directory.update(ctx.user, Update(fields={"email": ctx.spec.email}))
         ctx.observe(directory.read_user(ctx.lldap_name, report=False))
         self._repair_password(ctx.resource, ctx.user, "disabling it")
 
     def _repair_password(self, resource: Resource, user: User, cause: str) -> None:
+        """Set the password from the Secret again, or send a Warning event if that fails."""
         if policy_of(resource) in ENFORCING:
-            with suppress(ReasonedError):  # A missing Secret holds up no deletion.
+            # A problem such as a missing Secret must not block the deletion.
+            with suppress(ReasonedError):
                 ctx = replace(self.begin(resource), live=user)
                 self.logins.apply_password(ctx, self.logins.plan_password(ctx))
                 return
@@ -245,6 +272,7 @@ class UserDeletion:
         )
 
     def _apply_last_spec(self, resource: Resource, user: User, *, retaining: bool) -> None:
+        """Apply the groups and the disabled state from the final spec of the deleted LldapUser."""
         if not self.changes(resource, user, retaining=retaining):
             return
         if not self.entries.refetch_and_check_finalizer(resource):
@@ -258,7 +286,8 @@ class UserDeletion:
             and (changes := self.logins.plan_lock_out(ctx))
             and self.logins.apply_lock(ctx, changes)
         ):
-            raise StaleObject  # The lock-out is not confirmed yet.
+            # The lock-out is not confirmed yet, so keep the finalizer and reconcile again.
+            raise StaleObject
         failures.raise_first()
         if ctx := self._enabling_context(view, self.entries.directory.latest(user)):
             self._enable(ctx)
@@ -266,7 +295,8 @@ class UserDeletion:
             view, resource, plan_missing_memberships(view, resource), failures
         )
         self.members.revoke_and_grant(view, self.entries.directory.latest(user))
-        if not isinstance(failures.first, ReasonedError):  # A refused group holds up nothing.
+        # A ReasonedError, such as a rejected LldapMembership, must not block the deletion.
+        if not isinstance(failures.first, ReasonedError):
             failures.raise_first()
 
     def _view_for(self, resource: Resource, user: User, retaining: bool) -> CacheView:
@@ -275,11 +305,15 @@ class UserDeletion:
     def _disabling_context(
         self, view: CacheView, resource: Resource, user: User
     ) -> UserContext | None:
+        """Return a reconcile context if the account must be and may be locked out, else None."""
         is_due = view.disabled_reason(resource, user)
         return self._begin_if_permitted(view, resource, user) if is_due else None
 
     def _enabling_context(self, view: CacheView, user: User) -> UserContext | None:
-        """Return a pass if the account stays, and was enabled together with the deletion."""
+        """Return a reconcile context if a retained account has to be enabled again, else None.
+
+        That happens if the LldapUser was enabled and then deleted before the next reconcile.
+        """
         resource = view.subject
         if not (resource and view.retaining and has_disabled_address(user)):
             return None
@@ -291,16 +325,22 @@ class UserDeletion:
         self, view: CacheView, resource: Resource, user: User
     ) -> UserContext | None:
         if may_write(view, resource.namespace, user):
-            with suppress(ReasonedError):  # An invalid spec holds up no deletion.
+            # An invalid spec must not block the deletion.
+            with suppress(ReasonedError):
                 return replace(self.begin(resource), live=user)
         return None
 
     def _may_change_access(self, resource: Resource) -> bool:
-        """Tell whether access may still have to change, as far as is known without lldap."""
+        """Return whether the deletion may still have to change the account's groups or login.
+
+        This sends no request to lldap. It uses the lldap cache, or the object's status if lldap has
+        not been read yet.
+        """
         view = self.cache_view()
         if view.mirror.loaded:
             user = self.entries.entry_of(resource)
-            # A disabled account must leave even a group that the cache does not show yet.
+            # A disabled account counts even if no change is planned, because it may be in a group
+            # that the lldap cache does not show yet.
             return isinstance(user, User) and (
                 _was_locked_out_for_deletion(user)
                 or self._disabling_context(view, resource, user) is not None
@@ -321,7 +361,11 @@ class UserDeletion:
         return granted != named or not shown <= named or (bool(named) and not keeps_groups)
 
     def warn_of_remaining_access(self, resource: Resource) -> None:
-        """Warn if the login stays without a written Retain, outlasts spec.expiresAt, or is lost."""
+        """Send a Warning event if a retained account is left in a state that may be unexpected.
+
+        There are three cases. The account stays only because it was adopted, or its spec.expiresAt
+        will no longer be enforced, or it is still locked out although the spec enables it.
+        """
         view, user = self.cache_view(), self.entries.entry_of(resource)
         if not isinstance(user, User) or view.disabled_reason(resource, user):
             return
@@ -357,6 +401,9 @@ class UserDeletion:
 
 
 def _was_locked_out_for_deletion(user: User) -> bool:
-    """Tell whether a deletion has replaced the password. Disabling replaces the address too."""
+    """Return whether the account's password was revoked by a deletion of its LldapUser.
+
+    Disabling an account also revokes the password, but replaces the e-mail address as well.
+    """
     record = read_record(user)
     return record is not None and record.stage is Stage.REVOKING and not has_disabled_address(user)

@@ -1,4 +1,9 @@
-"""Keeps in the status the groups that a disabled account loses and no manifest brings back."""
+"""Maintains `status.lostGroups` of an LldapUser.
+
+A disabled account leaves all its groups. Groups that no manifest asks for, such as those added in
+lldap's web UI, do not come back when the account is enabled. The list tells an admin which they
+are.
+"""
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field
@@ -18,22 +23,27 @@ MAX_LOST_GROUPS = 1000
 
 @dataclass(frozen=True)
 class LostGroups:
-    """The step that writes status.lostGroups. It runs before the account leaves its groups."""
+    """The reconcile step that writes `status.lostGroups`, before the account leaves its groups."""
 
     status: StatusWriter
-    # A reconcile that starts from an older version of the object would write the status without
-    # these names. So they are kept, by uid, until the informer's cache shows them.
+    # The group names last put into `status.lostGroups`, by object uid, until the informer cache
+    # shows them. Otherwise a reconcile of an outdated object would overwrite the list and lose
+    # them.
     _unseen: dict[str, list[str]] = field(default_factory=dict)
 
     def plan(self, ctx: UserContext) -> list[Change]:
-        """Return a change without words if the list has to change."""
+        """Return one change, which dry runs do not show, if `status.lostGroups` is out of date."""
         uid, listed = ctx.resource.uid, ctx.resource.status.get(LOST_GROUPS, [])
         if self._unseen.get(uid) == listed:
             self.forget(uid)
         return [Change("")] if _names(ctx, self._unseen.get(uid, ())) != listed else []
 
     def apply(self, ctx: UserContext, _changes: Sequence[Change]) -> None:
-        """Update the list. New names are stored at once, because lldap is about to forget them."""
+        """Update `status.lostGroups`.
+
+        For a disabled account, write the status to the API server immediately. The next step
+        removes the account from its groups, and after that the names cannot be read from lldap.
+        """
         resource = ctx.resource
         if names := _names(ctx, self._unseen.pop(resource.uid, ())):
             resource.status[LOST_GROUPS] = self._unseen[resource.uid] = names
@@ -45,12 +55,12 @@ class LostGroups:
             self.status.persist(resource)
 
     def forget(self, uid: str) -> None:
-        """Drop what is kept in memory for an object."""
+        """Drop the group names that are kept in memory for the LldapUser with this uid."""
         self._unseen.pop(uid, None)
 
 
 def describe_lost_groups(ctx: UserContext) -> str:
-    """Return a sentence for the Ready message of an account that is enabled again."""
+    """Return a sentence for the Ready message that names a re-enabled account's lost groups."""
     names = ctx.resource.status.get(LOST_GROUPS)
     if ctx.disabled or not names:
         return ""

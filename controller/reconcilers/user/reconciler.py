@@ -1,4 +1,4 @@
-"""LldapUser: an account of lldap, its groups, its fields and its password."""
+"""The LldapUser reconciler, which manages an lldap account's fields, password and groups."""
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
@@ -78,7 +78,10 @@ def new_user_context(
     telemetry: Telemetry,
     resource: Resource,
 ) -> UserContext:
-    """Raises ReasonedError if the spec is invalid, or names the operator's own account."""
+    """Parse the LldapUser's spec, and return the context for one reconcile.
+
+    Raises ReasonedError if the spec is invalid or names the operator's own account.
+    """
     spec, lldap_name, view = read_spec(UserSpec, resource), lldap_name_of(resource), cache_view()
     raise_if_own_account(view, lldap_name)
     PasswordStatus(resource.status).keep_by_policy(spec.password_policy)
@@ -96,7 +99,10 @@ def new_user_context(
 
 @dataclass(frozen=True, kw_only=True)
 class UserReconciler:
-    """Makes an account match its LldapUser. Each object is reconciled by one thread at a time."""
+    """Makes an lldap account match its LldapUser.
+
+    It is thread-safe as long as each object is reconciled by one thread at a time.
+    """
 
     kind = LLDAP_USER
 
@@ -117,7 +123,12 @@ class UserReconciler:
 
     @cached_property
     def steps(self) -> list[Step[UserContext]]:
-        """Return the steps of a reconcile. Those that take access away come first."""
+        """The steps of a reconcile, in the order in which they run.
+
+        Removal from groups and the lock-out of a disabled account come early, so that a later
+        failure cannot delay them. Groups are joined after the password step, so that the previous
+        holder of an adopted account cannot use the new groups.
+        """
         return [
             Step(self.lost_groups.plan, self.lost_groups.apply, independent=True),
             Step(self._plan_revocations_before_password, self._revoke, independent=True),
@@ -134,16 +145,18 @@ class UserReconciler:
         ]
 
     def converge(self, resource: Resource, _client: object) -> Outcome:
-        """Change the account to match the spec, then compare the two for the conditions."""
+        """Change the account to match the spec, and derive the conditions from the result."""
         self.queues.set_expiry_timer(resource)
         try:
             ctx = self.begin(resource)
         except ReasonedError:
-            if self.owns(resource):  # an invalid spec holds up no revocation
+            # Revoke groups even if the spec is invalid.
+            if self.owns(resource):
                 self.members.converge(self.cache_view().of(resource), lldap_name_of(resource), None)
             raise
         if ctx.is_edited:
-            PasswordStatus(resource.status).secret = None  # The spec may name another key.
+            # The edited spec may name another Secret or key, so clear the one in the status.
+            PasswordStatus(resource.status).secret = None
         warn_of_ignored_fields(resource, self.events)
         try:
             waiting = self.entries.converge(ctx, self)
@@ -158,7 +171,8 @@ class UserReconciler:
         if waiting is not None:
             return waiting
         if differences is None:
-            raise StaleObject  # The account has lost its owner attribute in the meantime.
+            # The object lost ownership of the account during this reconcile, so start again.
+            raise StaleObject
         notes = (
             differences.password_note,
             describe_lost_groups(ctx),
@@ -174,7 +188,7 @@ class UserReconciler:
         return describe_with_warnings(self.changes(resource))
 
     def changes(self, resource: Resource) -> list[Change]:
-        """Return what a reconcile would change."""
+        """Return the changes that a reconcile would make, without making them."""
         ctx = self.begin(resource)
         ctx.cache_view, refusal = self.memberships.ask_admission(ctx.cache_view, resource)
         changes = self.entries.changes(ctx, self)
@@ -183,7 +197,9 @@ class UserReconciler:
             changes.append(report_of(refusal))
         changes, password_fails = self.logins.complete_preview(ctx, changes)
         if password_fails and not ctx.created and awaits_new_password(resource, ctx.user):
-            # The account joins nothing, so it may lose an including group.
+            # The account may join no group until its password is replaced, and that would fail. So
+            # drop the planned joins, and list the groups that the account would lose because it
+            # would have kept them only through includeGroups and one of those joins.
             ctx.cache_view = replace(ctx.cache_view, password_fails=True)
             said = describe_changes(changes)
             lost = [each for each in self._plan_revocations(ctx) if each.description not in said]
@@ -201,7 +217,9 @@ class UserReconciler:
     def migrate(self, resource: Resource) -> None:
         """Remove the owner reference that an older release put on the generated Secret.
 
-        A failure holds up only a deletion, in which the garbage collector would delete the Secret.
+        If the request fails, it is retried later and the reconcile continues. For an LldapUser that
+        is being deleted the error is raised, because Kubernetes would otherwise garbage-collect the
+        Secret.
         """
         try:
             self.logins.generated.remove_owner_references(resource)
@@ -216,26 +234,37 @@ class UserReconciler:
         return ctx.plans.current(ctx.cache_view, self.directory.latest(ctx.user))
 
     def _plan_revocations(self, ctx: UserContext) -> list[Leave]:
-        """Return the revocations for all groups. Nothing is decided for a new account."""
+        """Return the groups that the account has to leave.
+
+        Planning is skipped if the account has no groups and no recorded grants, like a new account.
+        """
         account = ctx.cache_view.account(self.directory.latest(ctx.user))
         has_any = account.group_ids or account.record.group_ids
         return plan_leaves(self._plan_access(ctx)) if has_any else []
 
     def _plan_revocations_before_password(self, ctx: UserContext) -> list[Leave]:
-        """Leave out the groups that the account keeps if this pass can set its password."""
+        """Return the groups that the account must leave whether or not its password can be set."""
         changes = self._plan_revocations(ctx)
         later = self._plan_revocations_after_password(ctx) if changes else []
         return [each for each in changes if each not in later]
 
     def _plan_revocations_after_password(self, ctx: UserContext) -> list[Leave]:
-        """Return the groups that the account leaves only because its password is still not set."""
+        """Return the groups that the account leaves only because its password is not replaced yet.
+
+        An adopted account may join no group until the operator has replaced its password. It can
+        therefore lose a group that it would keep through includeGroups after such a join.
+        """
         if ctx.created or not awaits_new_password(ctx.resource, self.directory.latest(ctx.user)):
             return []
         plan = self._plan_access(ctx)
         return [each for each in plan_leaves(plan) if plan.stays_once_unblocked(each.decision)]
 
     def _plan_logout(self, ctx: UserContext) -> list[Leave]:
-        """Sessions that outlived their rights end as soon as lldap has the Secret's password."""
+        """Plan to end the sessions that may still have the privileges of a former built-in group.
+
+        This applies to the password policies Manage and Generate. The step runs after the password
+        step has succeeded, so lldap has the password from the Secret by then.
+        """
         policies = {PasswordPolicy.MANAGE, PasswordPolicy.GENERATE}
         if ctx.disabled or ctx.spec.password_policy not in policies:
             return []
@@ -247,7 +276,8 @@ class UserReconciler:
 
     def _revoke(self, ctx: UserContext, changes: Sequence[Leave]) -> None:
         self.members.revoke(ctx.cache_view, self.directory.latest(ctx.user), changes)
-        if ctx.disabled:  # Ending its sessions may have replaced the password.
+        if ctx.disabled:
+            # Ending the account's sessions may have replaced its password, so refresh `ctx.live`.
             ctx.observe(self.directory.latest(ctx.user))
 
     def _grant(self, ctx: UserContext, changes: Sequence[Change]) -> None:
@@ -256,7 +286,9 @@ class UserReconciler:
     def _create_memberships(self, ctx: UserContext, changes: Sequence[CreateMembership]) -> None:
         failures = Failures()
         ctx.cache_view = self.memberships.create(ctx.cache_view, ctx.resource, changes, failures)
-        if due := self._plan_revocations(ctx):  # They have waited for admission's answer.
+        # Some removals depend on whether the API server admits the new LldapMemberships. That is
+        # known now, so plan the removals again.
+        if due := self._plan_revocations(ctx):
             self._revoke(ctx, due)
         failures.raise_first()
 
@@ -266,7 +298,10 @@ class UserReconciler:
         self.memberships.update(ctx.resource, changes)
 
     def _compare(self, ctx: UserContext) -> UserDifferences | None:
-        """Compare the account with the spec. Return None if the object has no account."""
+        """Compare the account with the spec, or return None if the LldapUser owns no account.
+
+        This also copies the account's lock-out and its record of grants to the status.
+        """
         view = ctx.cache_view
         if view.subject is None or not self.owns(ctx.resource):
             return None
@@ -283,7 +318,11 @@ class UserReconciler:
     # --- the account -----------------------------------------------------------------------
 
     def as_created(self, ctx: UserContext) -> User:
-        """Return the account that `create` would make. Raises DeletedInLldap if it may not."""
+        """Return the account that `create` would make, without calling lldap.
+
+        Raises a ReasonedError with reason DeletedInLldap if the person's account was deleted in
+        lldap and must not be created again.
+        """
         if error := deleted_in_lldap_error(ctx):
             raise error
         spec = ctx.spec
@@ -298,12 +337,15 @@ class UserReconciler:
         )
 
     def create(self, ctx: UserContext, attributes: Mapping[str, tuple[str, ...]]) -> User:
-        """Create the account in lldap, and put it into the cache."""
+        """Create the account in lldap, and add it to the lldap cache."""
         if deleted_in_lldap_error(ctx) and self.directory.read_named_by(ctx.resource):
-            raise StaleObject  # The account is back, as after a restore of lldap's database.
+            # The deleted account exists again, for example because lldap's database was restored.
+            raise StaleObject
         desired = self.as_created(ctx)
         if former_uuid(ctx.cache_view.settings, self.directory.mirror, ctx.resource):
-            self.logins.generated.revoke_password(ctx.resource)  # The leaver may know it.
+            # This account replaces one that was deleted in lldap. Do not reuse the generated
+            # password, because the holder of the deleted account may know it.
+            self.logins.generated.revoke_password(ctx.resource)
         record = self.logins.initial_record(ctx)
         self.directory.ensure_own(LldapTarget.USER, PASSWORD_SHAPE)
         user = self.directory.client.create_user(
@@ -316,7 +358,11 @@ class UserReconciler:
         return user
 
     def explain_refusal(self, ctx: UserContext, error: LldapError) -> None:
-        """Raise the conflict behind a refusal. Ask lldap, since each database words it anew."""
+        """Raise a ReasonedError if lldap rejected a write because a name or address is taken.
+
+        The account that has the e-mail address is looked up in lldap, because the text of the error
+        depends on which database lldap uses.
+        """
         if not isinstance(error, (ConstraintViolation, Unclassified)):
             return
         if conflict := self._find_email_conflict(ctx):
@@ -361,7 +407,7 @@ class UserReconciler:
         )
 
     def owns(self, resource: Resource) -> bool:
-        """Tell whether the cache of lldap shows an account of this object."""
+        """Return whether the lldap cache has an account that this LldapUser owns."""
         return bool(self.ownership.entries(resource))
 
 

@@ -1,4 +1,4 @@
-"""Turns the comparison of an LldapUser with lldap into its conditions and warnings."""
+"""Builds the conditions and Warning events of an LldapUser from its comparison with lldap."""
 
 from collections.abc import Collection, Sequence
 
@@ -36,7 +36,7 @@ MISSING = "GroupsMissing"
 
 
 def raise_if_differences_protected(ctx: UserContext, differences: UserDifferences) -> None:
-    """Raise ProtectedAccount for a difference that this namespace may not remove."""
+    """Raise ProtectedAccount if the LldapUser's namespace may not make a change that is needed."""
     if differences.protected_groups:
         raise fail(
             Reason.PROTECTED_ACCOUNT,
@@ -50,7 +50,7 @@ def raise_if_differences_protected(ctx: UserContext, differences: UserDifference
 
 
 def ready_outcome(ctx: UserContext, differences: UserDifferences, notes: Sequence[str]) -> Outcome:
-    """Return the Ready condition of a user whose reconcile met no error."""
+    """Return the Ready condition for an LldapUser whose reconcile steps all succeeded."""
     raise_if_differences_protected(ctx, differences)
     if ctx.disabled:
         first = _describe_lock_out(ctx)
@@ -61,7 +61,8 @@ def ready_outcome(ctx: UserContext, differences: UserDifferences, notes: Sequenc
         first = f"{ctx.label} is in lldap as declared"
     ignored = find_ignored_user_fields(ctx.resource.spec).values()
     message = ". ".join(filter(None, (first, *notes, *ignored)))
-    # People copy the command, so it comes last, and whole or not at all.
+    # Users copy the command from the message, so put it at the end. Leave it out if the length
+    # limit would cut it off.
     longer = f"{message}. {differences.password_command}"
     if differences.password_command and len(longer.encode()) <= MAX_CONDITION_MESSAGE_BYTES:
         message = longer
@@ -98,9 +99,9 @@ def _describe_missing(ctx: UserContext, missing: Collection[str]) -> str:
 
 
 def set_groups_ready(ctx: UserContext, differences: UserDifferences | None) -> None:
-    """Set the condition GroupsReady, which only a user with spec.groups has.
+    """Set the GroupsReady condition, or remove it if spec.groups is empty.
 
-    `differences` is None while the object has no account.
+    `differences` is None if the LldapUser owns no account.
     """
     resource = ctx.resource
     named = named_groups(resource)
@@ -123,7 +124,7 @@ def set_groups_ready(ctx: UserContext, differences: UserDifferences | None) -> N
 
 
 def _renamed_groups(ctx: UserContext) -> dict[str, str]:
-    """Return the present names of the groups that the account has by a former name."""
+    """Map old name to current name for groups that were renamed after spec.groups granted them."""
     account = ctx.cache_view.account(ctx.user)
     return {
         reason.name: group.display_name
@@ -157,14 +158,18 @@ def _why_missing(ctx: UserContext, beginning: str, group: str, cause: Cause) -> 
 
 
 def warn_of_ignored_fields(resource: Resource, events: EventRecorder) -> None:
-    """Send a Warning for each field without an effect, once for each version of the spec."""
+    """Send a Warning event for each spec field that has no effect, once for each generation."""
     if resource.recorded.get("observedGeneration") != resource.generation:
         for message in find_ignored_user_fields(resource.spec).values():
             events.warning(resource, EventReason.FIELD_IGNORED, f"{resource.key}: {message}")
 
 
 def warn_of_kept_profile(ctx: UserContext, events: EventRecorder) -> str:
-    """Return a sentence on declared values that the person's own outweigh, and warn of an edit."""
+    """Return a note for the Ready message if profilePolicy InitialOnly overrides spec values.
+
+    With that policy, lldap keeps its own profile values even if the spec has other values. If the
+    spec was just edited, also send the note as a Warning event.
+    """
     names = ctx.ignored_fields()
     if not names:
         return ""
@@ -179,9 +184,10 @@ def warn_of_kept_profile(ctx: UserContext, events: EventRecorder) -> str:
 
 
 def warn_of_blocked_expiry(ctx: UserContext, events: EventRecorder) -> str:
-    """Send a Warning if the account is protected from its future expiry, and return the text.
+    """Warn if spec.expiresAt will have no effect because a built-in group protects the account.
 
-    The text goes into the Ready message, which also keeps the Warning from being sent again.
+    Return the text for the Ready message, or an empty string. The Warning event is sent only if the
+    stored Ready message does not contain the text yet.
     """
     resource = ctx.resource
     if ctx.disabled or not resource.spec.get("expiresAt"):

@@ -1,4 +1,9 @@
-"""Keeps a person who was deleted in lldap out, whichever object asks for the account."""
+"""Keeps the operator from recreating a person's account that was deleted directly in lldap.
+
+The deletion is recorded in a *deletion note*, which is stored in an attribute of the group
+`lldap_admin`. The note therefore still applies if the LldapUser is replaced or the cluster is
+rebuilt.
+"""
 
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -18,7 +23,7 @@ from controller.reconcilers.entry.context import UserContext
 
 
 def deleted_in_lldap_error(ctx: UserContext) -> ReasonedError | None:
-    """Return why an object without an account does not get a new one, if it does not."""
+    """Return a DeletedInLldap error if the account must not be created again, otherwise None."""
     settings, resource = ctx.cache_view.settings, ctx.resource
     if not stays_deleted(settings, ctx.cache_view.mirror, resource):
         return None
@@ -33,12 +38,16 @@ def deleted_in_lldap_error(ctx: UserContext) -> ReasonedError | None:
 
 
 def report_return(ctx: UserContext) -> None:
-    """Leave a trace for `doctor` if an older database has brought the deleted account back."""
+    """Record in `status.undoneChanges` that an account which was deleted in lldap is back.
+
+    That happens when lldap's database is restored from a backup. The `doctor` command reports it.
+    """
     status = ctx.resource.recorded
     ready = ready_of(status)
     if ready.get("reason") != Reason.DELETED_IN_LLDAP or status.get("uuid") != ctx.user.uuid:
         return
-    # The status gets the uuid of a recreated account before Ready changes.
+    # A matching uuid is not enough, because the status gets the uuid of a recreated account before
+    # Ready changes. Only an account from before the DeletedInLldap condition is the original.
     created, missed = map(parse_expiry, (ctx.user.creation_date, ready.get("lastTransitionTime")))
     if not ctx.created and created and missed and created < missed:
         ctx.drift.undone.add(ctx.resource, UndoneType.DELETED, "restored")
@@ -46,12 +55,15 @@ def report_return(ctx: UserContext) -> None:
 
 @dataclass(frozen=True)
 class DeletionNotes:
-    """Writes the note of a deleted account into lldap, and removes it when the person is back."""
+    """Maintains the notes in lldap that record which people's accounts were deleted there."""
 
     directory: LiveDirectory
 
     def write_if_deleted(self, ctx: UserContext) -> None:
-        """Note a person whose account is gone. Each reconcile does so, in case the note is lost."""
+        """Record in lldap that the person's account was deleted there, if that is the case.
+
+        Each reconcile of such an LldapUser checks the note, so a lost note is written again.
+        """
         view, resource, mirror = ctx.cache_view, ctx.resource, self.directory.mirror
         uuid, user = (
             as_word(former_uuid(view.settings, mirror, resource)),
@@ -59,7 +71,8 @@ class DeletionNotes:
         )
         if not uuid or (user and not view.ownership.is_namesake(resource, user)):
             return
-        # `recreate` reads the uuid there, and 0.5.0 needs both to keep the person out.
+        # The `recreate` command reads the deleted account's uuid from the status. After a
+        # downgrade, release 0.5.0 needs both fields, or it would create the account again.
         resource.status.update(uuid=uuid, server=mirror.server_uuid)
         if noted_uuid(view.settings, mirror, resource) != uuid:
             person = view.settings.instance, ctx.lldap_name, ctx.spec.email
@@ -67,11 +80,11 @@ class DeletionNotes:
                 self.directory.edit_notes(lambda admins: with_deleted(admins, *person, uuid))
 
     def plan_removal(self, ctx: UserContext) -> list[Change]:
-        """Return a change without words if a person who has an account still has a note."""
+        """Return one change, hidden in dry runs, if an existing account is recorded as deleted."""
         return [Change("")] if self._noted(ctx) else []
 
     def remove(self, ctx: UserContext, _changes: Sequence[Change]) -> None:
-        """Remove the person's note."""
+        """Remove the note in lldap which says that this person's account was deleted."""
         self.directory.edit_notes(lambda admins: without_account(admins, self._noted(ctx)))
 
     def _noted(self, ctx: UserContext) -> str:
