@@ -1,13 +1,19 @@
-"""The API that the operator serves, described once.
+"""Defines the operator's Kubernetes API: its four kinds, their fields, and their validation.
 
-- The four kinds are data: `KINDS`. From it come the CustomResourceDefinitions, the reference
-  pages and the reading of objects, so that they cannot disagree.
-- `UserSpec.parse(obj)` and its siblings read an object's spec: null is absent, defaults are
-  filled in, unknown fields are dropped. What breaks a limit or a rule of the description raises
-  `InvalidSpec`, and nothing else is raised for any JSON object.
-- Names that the operator shares with its users are constants here.
+The CRDs, the reference pages and the operator's own validation must agree, so all three are
+derived from the definitions in `KINDS`. A `Kind` defines one custom resource, such as LldapUser.
+A `Field` has a name, a type with limits, and a description for users. A `Rule` is a check that a
+type cannot express. Each rule is written twice, in CEL for the API server and in Python.
 
-Everything is immutable and may be used from any thread.
+For example, `user.py` defines `spec.email` as a string of at most 255 characters, with a rule that
+forbids spaces. `schema.py` writes the limit and the rule into the CRD, and `reference.py` writes
+them into docs/reference/lldapuser.md. `UserSpec.parse` in `specs.py` checks both again, because an
+older CRD may have accepted the object, and raises `InvalidSpec` if a check fails.
+
+`names.py` has the names of labels, annotations and conditions, and `reasons.py` has the reasons
+of the Ready condition. The definitions never change at run time, so any thread may use them.
+
+Read `fields.py` first, then `user.py`. Run `make generate` after you change a definition.
 """
 
 from typing import Final

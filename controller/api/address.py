@@ -13,9 +13,10 @@ _ADDRESS: Final = re.compile(
 
 
 def describe_undeliverable(spec: Mapping[str, Any]) -> str | None:
-    """Return a warning for an LldapUser whose address lacks the form NAME@DOMAIN.
+    """Return a warning if an LldapUser's spec.email lacks the form NAME@DOMAIN, or else None.
 
-    An application needs no mail, and lldap gives its first admin an empty address.
+    Two cases get no warning. An account with passwordPolicy Generate belongs to an application,
+    which needs no mail. An empty address is normal, because lldap creates its first admin that way.
     """
     address = spec.get("email")
     if not isinstance(address, str) or spec.get("passwordPolicy") == PasswordPolicy.GENERATE:

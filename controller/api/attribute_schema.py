@@ -1,4 +1,4 @@
-"""LldapAttributeSchema: a custom attribute of users or groups."""
+"""Defines the kind LldapAttributeSchema, which declares a custom attribute of users or groups."""
 
 from collections.abc import Mapping
 from typing import Any, Final

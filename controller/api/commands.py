@@ -1,4 +1,4 @@
-"""Writes the commands that messages recommend, so that people can run them as printed."""
+"""Builds the `kubectl lldap` command lines that messages recommend, ready to paste into a shell."""
 
 import shlex
 from typing import Final
@@ -11,7 +11,7 @@ FOLDER: Final = "--output", "accounts"
 
 
 def command_line(command: str, *words: str, instance: str = DEFAULT_INSTANCE) -> str:
-    """Return a command of the plugin in backticks, with its words quoted for a shell."""
+    """Return a `kubectl lldap` command line in backticks, with its arguments shell-quoted."""
     chosen = () if instance == DEFAULT_INSTANCE else ("--lldap-instance", instance)
     ordered = (*chosen, *words) if "--" in words else (*words, *chosen)
     return f"`{shlex.join(('kubectl', 'lldap', command, *ordered))}`"
@@ -20,30 +20,42 @@ def command_line(command: str, *words: str, instance: str = DEFAULT_INSTANCE) ->
 def account_command(
     command: str, *usernames: str, options: tuple[str, ...] = (), instance: str = DEFAULT_INSTANCE
 ) -> str:
-    """Return a command that takes usernames, in a form in which none passes for an option."""
+    """Return a `kubectl lldap` command line that has usernames as positional arguments.
+
+    If a username starts with "-", the usernames follow "--" so that they are not parsed as options.
+    """
     if any(each.startswith("-") for each in usernames):
         return command_line(command, *options, "--", *usernames, instance=instance)
     return command_line(command, *usernames, *options, instance=instance)
 
 
 def user_command(command: str, username: str, namespace: str, instance: str) -> str:
-    """Return such a command for one LldapUser. It needs no rights in other namespaces."""
+    """Return a `kubectl lldap` command line for one LldapUser.
+
+    The command includes `-n NAMESPACE`, so running it needs no permissions in other namespaces.
+    """
     return account_command(command, username, options=("-n", namespace), instance=instance)
 
 
 def folder_command(command: str, *usernames: str, instance: str = DEFAULT_INSTANCE) -> str:
-    """Return such a command that also writes into the folder of the manual."""
+    """Return a `kubectl lldap` command line for the usernames, with `--output accounts` added.
+
+    `accounts` is the folder that holds the manifests in the examples of the documentation.
+    """
     return account_command(command, *usernames, options=FOLDER, instance=instance)
 
 
 def entry_option(kind: Kind, name: str) -> tuple[str, ...]:
-    """Return `--user NAME` or `--group NAME`, in a form in which no name passes for an option."""
+    """Return the arguments `--user NAME` or `--group NAME`, depending on the kind.
+
+    A name that starts with "-" is joined with "=", so that it is not parsed as an option.
+    """
     option = "--user" if kind is LLDAP_USER else "--group"
     return (f"{option}={name}",) if name.startswith("-") else (option, name)
 
 
 def invite_command(kind: Kind, name: str, key: str, instance: str) -> str:
-    """Return the command that lets the object `key` adopt one account or group."""
+    """Return the command that lets the object `key` (namespace/name) adopt an account or group."""
     words = ("--invite", *entry_option(kind, name), "--for", key)
     return command_line("export", *words, instance=instance)
 

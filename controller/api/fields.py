@@ -1,4 +1,4 @@
-"""What the kinds are described with: their fields, the rules for them, and their columns."""
+"""Provides the classes that define a CRD: field types, validation rules and printer columns."""
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
@@ -6,16 +6,17 @@ from typing import Any, Literal
 
 from controller.api.names import API_VERSION, GROUP
 
-# Not FieldValueDuplicate: with it the API server leaves the message out.
+# The reasons that a CEL validation rule can report. Kubernetes also offers FieldValueDuplicate,
+# but the API server omits the rule's message with that reason.
 Reason = Literal["FieldValueInvalid", "FieldValueForbidden", "FieldValueRequired"]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class String:
-    """Text. Lengths count code points, as the API server does.
+    """The type of a string field. Lengths count Unicode code points, as in the API server.
 
-    A pattern begins with `^`, ends with `$` and means the same in Go (RE2) and in Python with
-    `re.ASCII`.
+    Both the API server and the operator evaluate `pattern`. It must therefore begin with `^`, end
+    with `$`, and mean the same in Go (RE2) as in Python with `re.ASCII`.
     """
 
     min_length: int = 0
@@ -27,7 +28,7 @@ class String:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Integer:
-    """A whole number of `format` int32 or int64."""
+    """The type of an integer field, with optional inclusive bounds."""
 
     format: Literal["int32", "int64"]
     minimum: int | None = None
@@ -36,14 +37,16 @@ class Integer:
 
 @dataclass(frozen=True, slots=True)
 class Boolean:
-    """True or false."""
+    """The type of a boolean field."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Array:
-    """A list: atomic (replaced as a whole), with `key` a map of objects by that field, or a set.
+    """The type of a list field.
 
-    A set is of texts: it has none twice.
+    `key` and `is_set` choose the `x-kubernetes-list-type`. With `key`, the list is a map whose
+    items are identified by the field of that name. With `is_set`, it is a set of unique strings.
+    Otherwise it is atomic, which means that server-side apply replaces the whole list.
     """
 
     items: "Type"
@@ -54,7 +57,7 @@ class Array:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Object:
-    """Named fields, and the rules between them."""
+    """The type of an object with named fields, and the validation rules for those fields."""
 
     fields: tuple["Field", ...]
     rules: tuple["Rule", ...] = ()
@@ -62,7 +65,7 @@ class Object:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Map:
-    """Texts by name, as labels and annotations are."""
+    """The type of a map from strings to strings, such as labels or annotations."""
 
     values: String
     max_items: int
@@ -73,12 +76,14 @@ Type = String | Integer | Boolean | Array | Map | Object
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Field:
-    """One field of an Object.
+    """The definition of one field in a spec or status.
 
-    `nullable` is for optional fields without default or enum: without it server-side apply
-    refuses an explicit null, with it null is stored and means the same as leaving it out.
-    `immutable` says what to do instead of a change; empty: it may change. Only a required or
-    defaulted field may be immutable: another could be removed and then set.
+    Set `nullable` on an optional spec field that has no default and no enum. Otherwise server-side
+    apply refuses an explicit null. The operator treats a stored null like a missing field.
+
+    A non-empty `immutable` forbids changes to the field. Its text goes into the error message and
+    says what to do instead. An immutable field must be required or have a default, because a user
+    could otherwise remove the field and then set it to another value.
     """
 
     name: str
@@ -93,23 +98,29 @@ class Field:
 
     @property
     def default_word(self) -> str:
-        """The default as one writes it in YAML; empty without one."""
+        """The default value as it is written in YAML, or "" if the field has no default."""
         if isinstance(self.default, bool):
             return str(self.default).lower()
         return self.default or ""
 
 
 def model_fields(spec: Object) -> dict[str, str]:
-    """Map each spec field that lldap stores in a field of its own to that field's Python name."""
+    """Map the names of spec fields to the matching fields of `lldap.User` or `lldap.Group`.
+
+    For example, "firstName" maps to "first_name". Fields without a `model_field` are left out.
+    """
     return {each.name: each.model_field for each in spec.fields if each.model_field}
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Rule:
-    """A rule that the types cannot say, once in CEL for the API server and once in Python.
+    """A validation rule for an `Object`, written both in CEL and in Python.
 
-    Both see the object that the rule stands at. `holds` gets it without nulls and with
-    defaults filled in, its types and limits checked. `field` is the one that errors name.
+    The API server evaluates the CEL `expression`, and the operator calls `holds`. Both receive the
+    value of the `Object` that lists the rule. For `holds`, nulls are removed and defaults are
+    filled in. `holds` is not called if a field that `expression` reads is already invalid.
+
+    `field` is the name of the field that the error points to.
     """
 
     field: str
@@ -121,7 +132,7 @@ class Rule:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Column:
-    """A column of `kubectl get`; one of priority 1 is shown with `-o wide` only."""
+    """A printer column of `kubectl get`. A column with priority 1 is shown only with `-o wide`."""
 
     name: str
     path: str
@@ -131,7 +142,10 @@ class Column:
 
 @dataclass(frozen=True, slots=True, kw_only=True, eq=False)
 class Kind:
-    """One of the four kinds. There is one Kind object a kind: compare by identity."""
+    """The definition of one custom resource kind, such as LldapUser.
+
+    Each kind has exactly one instance of this class, so instances are compared by identity.
+    """
 
     kind: str
     plural: str
@@ -151,12 +165,12 @@ class Kind:
 
     @property
     def api_version(self) -> str:
-        """Group and version, as objects carry them."""
+        """The `apiVersion` of objects of this kind, in the form group/version."""
         return API_VERSION
 
     @property
     def crd_name(self) -> str:
-        """The name of its CustomResourceDefinition."""
+        """The name of this kind's CustomResourceDefinition."""
         return f"{self.plural}.{GROUP}"
 
     def __repr__(self) -> str:
@@ -164,9 +178,9 @@ class Kind:
 
 
 def columns(*own: Column, last: tuple[Column, ...] = ()) -> tuple[Column, ...]:
-    """Return the columns of a kind: its own, and those that all have.
+    """Return a kind's printer columns, which are `own` plus the columns common to all kinds.
 
-    New columns go into `last`, since scripts may read the released ones by position.
+    Add new columns to `last`, because scripts may read the existing columns by position.
     """
     return (
         *(column for column in own if not column.priority),

@@ -1,4 +1,4 @@
-"""LldapGroup and LldapMembership: a group, and one user in one."""
+"""Defines the kinds LldapGroup (a group in lldap) and LldapMembership (one user in one group)."""
 
 from typing import Final
 

@@ -15,7 +15,8 @@ _WITHOUT_GENERATED_SECRET = (
 def find_ignored_user_fields(spec: Mapping[str, Any]) -> dict[str, str]:
     """Return the fields of an LldapUser's spec that have no effect, each with a message.
 
-    Released versions accept these manifests, so they get a warning and are not refused.
+    These fields cause a warning instead of a validation error, because earlier releases accepted
+    them and existing manifests must keep working.
     """
     policy, ignored = spec.get("passwordPolicy") or PasswordPolicy.MANAGE, {}
     if spec.get("secretTemplate") and policy in _WITHOUT_GENERATED_SECRET:

@@ -1,4 +1,4 @@
-"""The kinds as JSON schemas, for editors and kubeconform. Rules in CEL are not in them."""
+"""Converts the CRDs to JSON schemas for editors and kubeconform, omitting the CEL rules."""
 
 from controller.api.fields import Kind
 from controller.api.names import API_VERSION, VERSION
@@ -6,12 +6,12 @@ from controller.api.schema import Schema, custom_resource_definition
 
 
 def file_name(kind: Kind) -> str:
-    """The name under which kubeconform and the catalogues of CRDs look for it."""
+    """Return the file name that kubeconform and CRD catalogues expect for the kind's schema."""
     return f"{kind.singular}_{VERSION}.json"
 
 
 def json_schema(kind: Kind) -> Schema:
-    """The schema of a whole manifest. It refuses unknown fields, as kubectl does."""
+    """Return the JSON schema of a whole manifest. Like kubectl, it refuses unknown fields."""
     (version,) = custom_resource_definition(kind)["spec"]["versions"]
     root = _convert(version["schema"]["openAPIV3Schema"], required=True)
     root["properties"] |= {"apiVersion": {"const": API_VERSION}, "kind": {"const": kind.kind}}
@@ -21,7 +21,8 @@ def json_schema(kind: Kind) -> Schema:
 
 def _convert(openapi: Schema, *, required: bool) -> Schema:
     found = {k: v for k, v in openapi.items() if k != "nullable" and not k.startswith("x-")}
-    if not required:  # the API server keeps or drops a null, and refuses none
+    # Allow null in an optional field, because the API server either stores or drops such a null.
+    if not required:
         found["type"] = [found["type"], "null"]
         if "enum" in found:
             found["enum"] = [*found["enum"], None]

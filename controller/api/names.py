@@ -1,4 +1,4 @@
-"""Names and words that the API shares with the people who use it."""
+"""Defines the API's public names: labels, annotations, conditions, lldap attributes and enums."""
 
 from enum import StrEnum
 from typing import Final
@@ -6,15 +6,22 @@ from typing import Final
 GROUP: Final = "lldap-operator.lukidoescode.com"
 VERSION: Final = "v1alpha1"
 API_VERSION: Final = f"{GROUP}/{VERSION}"
-CATEGORY: Final = "lldap"  # `kubectl get lldap` lists all kinds
+# All four CRDs are in this category, so `kubectl get lldap` lists the objects of every kind.
+CATEGORY: Final = "lldap"
 
-FIELD_MANAGER: Final = "lldap-operator"  # owner of what the operator applies
-OPERATE_VERB: Final = "operate"  # RBAC verb that tells operators from everybody else
+# The field manager under which the operator's writes appear in metadata.managedFields.
+FIELD_MANAGER: Final = "lldap-operator"
+# A custom RBAC verb. The admission policies recognise the operator by its permission for this verb.
+OPERATE_VERB: Final = "operate"
 
 INSTANCE_LABEL: Final = f"{GROUP}/lldap-instance"
-DEFAULT_INSTANCE: Final = "default"  # of objects without the label
-INSTANCE_MAX_LENGTH: Final = 40  # it stands before the names of virtual groups, which have 253
-INSTANCE_PATTERN: Final = "^[a-z0-9]([a-z0-9-]{0,38}[a-z0-9])?$"  # a DNS label of that length
+# An object without INSTANCE_LABEL belongs to the operator instance of this name.
+DEFAULT_INSTANCE: Final = "default"
+# The instance name is limited because it becomes part of object names, which may have at most 253
+# characters. For example, the LldapGroup for lldap_admin is named `INSTANCE--lldap-admin`.
+INSTANCE_MAX_LENGTH: Final = 40
+# An instance name must be a DNS label of at most INSTANCE_MAX_LENGTH characters.
+INSTANCE_PATTERN: Final = "^[a-z0-9]([a-z0-9-]{0,38}[a-z0-9])?$"
 
 BUILT_IN_ANNOTATION: Final = "lldap-resources-operator.lukidoescode.com/built-in"
 DRY_RUN_ANNOTATION: Final = f"{GROUP}/dry-run"
@@ -29,21 +36,24 @@ ACCOUNT_ANNOTATION: Final = f"{GROUP}/account"
 PASSWORD_REVOKED_ANNOTATION: Final = f"{GROUP}/password-revoked"
 TEMPLATE_KEYS_ANNOTATION: Final = f"{GROUP}/template-keys"
 
-ALL_NAMESPACES: Final = "*"  # in spec.allowedNamespaces
-RESERVED_GROUP_PREFIX: Final = "lldap_"  # of the groups by which lldap gives rights
+# This entry in an LldapGroup's spec.allowedNamespaces allows users from every namespace.
+ALL_NAMESPACES: Final = "*"
+# The groups that give privileges in lldap, such as lldap_admin, have names with this prefix.
+RESERVED_GROUP_PREFIX: Final = "lldap_"
 
 READY: Final = "Ready"
 RECONCILING: Final = "Reconciling"
 STALLED: Final = "Stalled"
-DISABLED_BY: Final = "disabledBy"  # This is a field of the status of an LldapUser.
+# The next two constants name fields in the status of an LldapUser. They are not condition types.
+DISABLED_BY: Final = "disabledBy"
 DISABLED_BY_SEAL: Final = "disabledBySeal"
 GROUPS_READY: Final = "GroupsReady"
 PENDING: Final = "Pending"
-# The operator's; others may add theirs.
+# The condition types that the operator writes. Other controllers may add further types.
 CONDITION_TYPES: Final = (READY, RECONCILING, STALLED, GROUPS_READY, PENDING)
 
-# What a Secret that the operator writes has beside the password. All but the last two are entries
-# that the Service Binding specification names.
+# The keys that the operator writes into a generated Secret besides the password. All except
+# base-dn and bind-dn are defined by the Service Binding specification.
 BINDING_ENTRIES: Final = (
     "type",
     "provider",
@@ -55,11 +65,16 @@ BINDING_ENTRIES: Final = (
     "bind-dn",
 )
 
-MARK_ATTRIBUTE: Final = "kubernetes-owner"  # says in lldap which object an account belongs to
-GRANTS_ATTRIBUTE: Final = "kubernetes-grants"  # says which groups the operator gave an account
-PASSWORD_ATTRIBUTE: Final = "kubernetes-password-state"  # noqa: S105 - the password record
-FORMER_OWNER_ATTRIBUTE: Final = "kubernetes-former-owner"  # says where an entry came from
-RECYCLE_BIN_ATTRIBUTE: Final = "kubernetes-recycle-bin"  # says when an entry is deleted
+# This lldap attribute names the Kubernetes object that owns an account or group.
+MARK_ATTRIBUTE: Final = "kubernetes-owner"
+# This lldap attribute records to which groups the operator added an account, and why.
+GRANTS_ATTRIBUTE: Final = "kubernetes-grants"
+# This lldap attribute records the state of an account's password, but not the password itself.
+PASSWORD_ATTRIBUTE: Final = "kubernetes-password-state"  # noqa: S105 - not a password
+# This lldap attribute records which object or namespace owned an account or group before.
+FORMER_OWNER_ATTRIBUTE: Final = "kubernetes-former-owner"
+# This lldap attribute records when an account or group in the recycle bin is due for deletion.
+RECYCLE_BIN_ATTRIBUTE: Final = "kubernetes-recycle-bin"
 DELETION_ATTRIBUTES: Final = (FORMER_OWNER_ATTRIBUTE, RECYCLE_BIN_ATTRIBUTE)
 OPERATOR_ATTRIBUTES: Final = (
     MARK_ATTRIBUTE,
@@ -72,7 +87,7 @@ _OFF_VALUES: Final = (
     "Any value switches it on, except `false`, `f`, `no`, `n`, `off`, `0` and an empty one."
 )
 
-# What each label and annotation is for, as the reference says it.
+# The description of each label and annotation, from which docs/reference/metadata.md is generated.
 METADATA: Final = {
     INSTANCE_LABEL: (
         "Label: the instance that the object belongs to, and so its operator and its lldap. "
@@ -136,7 +151,7 @@ METADATA: Final = {
 
 
 class PasswordPolicy(StrEnum):
-    """What the operator does with a user's password."""
+    """The values of spec.passwordPolicy, which says how the operator sets a user's password."""
 
     MANAGE = "Manage"
     GENERATE = "Generate"
@@ -146,14 +161,17 @@ class PasswordPolicy(StrEnum):
 
 
 class ProfilePolicy(StrEnum):
-    """Who decides a person's names, picture and the attributes that people may edit."""
+    """The values of spec.profilePolicy, which says whether the operator enforces a user's profile.
+
+    The profile consists of the names, the avatar, and the attributes that users may edit in lldap.
+    """
 
     MANAGE = "Manage"
     INITIAL_ONLY = "InitialOnly"
 
 
 class PasswordState(StrEnum):
-    """What the operator knows of a user's password."""
+    """The values of status.passwordState in an LldapUser."""
 
     NOT_SET = "NotSet"
     INITIAL = "Initial"
@@ -164,7 +182,7 @@ class PasswordState(StrEnum):
 
 
 class UndoneType(StrEnum):
-    """What somebody did in lldap, in an item of status.undoneChanges."""
+    """The types of changes made in lldap that the operator undoes, as in status.undoneChanges."""
 
     EDITED = "Edited"
     MEMBER_REMOVED = "MemberRemoved"
@@ -175,14 +193,14 @@ class UndoneType(StrEnum):
 
 
 class DeletionPolicy(StrEnum):
-    """What becomes of the thing in lldap when its object is deleted."""
+    """Whether deleting a Kubernetes object also deletes its counterpart in lldap."""
 
     DELETE = "Delete"
     RETAIN = "Retain"
 
 
 class AttributeType(StrEnum):
-    """The types of lldap's attributes."""
+    """The value types that an attribute can have in lldap."""
 
     STRING = "String"
     INTEGER = "Integer"
@@ -191,14 +209,14 @@ class AttributeType(StrEnum):
 
 
 class Target(StrEnum):
-    """Whose attribute it is."""
+    """Whether an LldapAttributeSchema defines an attribute of users or of groups."""
 
     USER = "User"
     GROUP = "Group"
 
 
 class Origin(StrEnum):
-    """Whether the operator made an account or found it."""
+    """Whether the operator created the account or group in lldap, or adopted an existing one."""
 
     CREATED = "Created"
     ADOPTED = "Adopted"

@@ -1,7 +1,7 @@
-"""Lists all reasons, with what each means, what to do, and when the object is retried.
+"""Defines the reasons of the Ready condition, each with its meaning, remedy and retry rule.
 
-Nothing else decides how a failure is retried. The page docs/reference/reasons.md is generated
-from this table.
+controller/dispatch/config.py configures the retries of failed reconciles from this table, and
+docs/reference/reasons.md is generated from it.
 """
 
 import enum
@@ -20,29 +20,32 @@ from controller.api import (
 
 @dataclass(frozen=True, slots=True)
 class Rule:
-    """Says when an object with a reason is reconciled again if nothing changes.
-
-    After `seconds`; None is the queue's exponential back-off. What is `terminal` waits for a
-    change. `ready` is the status of the Ready condition. No event tells of a failure that is
-    younger than `patience`, in seconds: objects that were applied together wait for each other.
-    """
+    """How the operator reports and retries an object whose Ready condition has a given reason."""
 
     seconds: float | None
+    """The delay before a failed reconcile is retried. None means exponential back-off."""
     terminal: bool = False
+    """Whether a person has to fix the failure. If so, the object gets the condition Stalled."""
     ready: Literal["True", "False", "Unknown"] = "False"
+    """The status that the Ready condition has with this reason."""
     patience: float = 0.0
+    """The number of seconds that a failure must last before the operator sends a Warning event.
+
+    This avoids warnings while objects that were applied together briefly wait for each other.
+    """
 
 
 PROGRESSING_SECONDS: Final = 5.0
 
-SETTLED: Final = Rule(None, ready="True")  # it waits for the resync
+# A Ready object needs no retry. It is reconciled again after a change, or at the periodic resync.
+SETTLED: Final = Rule(None, ready="True")
 WAITING: Final = Rule(None, ready="Unknown")
 TERMINAL: Final = Rule(600.0, terminal=True)
 BACKOFF: Final = Rule(None)
 
 
 class Reason(enum.StrEnum):
-    """The reasons of the Ready condition. `kinds` are those whose objects can have it."""
+    """A reason of the Ready condition. `kinds` lists the kinds that can report the reason."""
 
     rule: Rule
     meaning: str
@@ -52,7 +55,7 @@ class Reason(enum.StrEnum):
     def __new__(
         cls, value: str, rule: Rule, meaning: str, action: str, kinds: tuple[Kind, ...] = KINDS
     ) -> Self:
-        """Create a reason with its row of the table."""
+        """Create an enum member whose value is `value`, and store the other arguments on it."""
         reason = str.__new__(cls, value)
         reason._value_, reason.rule, reason.kinds = value, rule, kinds
         reason.meaning, reason.action = meaning, action

@@ -1,4 +1,4 @@
-"""The reference pages of the API, in Markdown."""
+"""Renders the Markdown reference pages of the four kinds and of the labels and annotations."""
 
 from collections.abc import Iterator, Sequence
 
@@ -9,7 +9,7 @@ from controller.api.user import LLDAP_USER
 
 
 def kind_page(kind: Kind) -> str:
-    """Return the page of one kind: an example, its names, fields, rules, status and columns."""
+    """Return a kind's reference page, with an example, its fields, its rules and its columns."""
     parts = [
         f"# {kind.kind}",
         kind.description,
@@ -31,13 +31,13 @@ def kind_page(kind: Kind) -> str:
 
 
 def metadata_page() -> str:
-    """Return the page of the labels and annotations that mean something to the operator."""
+    """Return the reference page of the labels and annotations that the operator reads or writes."""
     rows = [(f"`{name}`", meaning) for name, meaning in METADATA.items()]
     return f"# Labels and annotations\n\n{table(('name', 'meaning'), rows)}\n"
 
 
 def table(head: Sequence[str], rows: Sequence[Sequence[str]]) -> str:
-    """Return a table."""
+    """Return a Markdown table with the given header and rows."""
     lines = [head, ["---"] * len(head), *rows]
     return "\n".join("| " + " | ".join(_cell(cell) for cell in line) + " |" for line in lines)
 
@@ -76,7 +76,11 @@ def _names(kind: Kind) -> str:
 
 
 def _status(kind: Kind) -> Iterator[str]:
-    """Describe each field on one page only. The page of reasons has the fields of a condition."""
+    """Yield the Markdown paragraphs that describe a kind's status fields.
+
+    To avoid repetition, a field that LldapUser also has is only linked to the LldapUser page. The
+    fields inside a condition are left out, because reasons.md lists them.
+    """
     of_user = () if kind is LLDAP_USER else LLDAP_USER.status.fields
     if shared := [f"`{each.name}`" for each in kind.status.fields if each in of_user]:
         yield f"These fields are as in an [LldapUser](lldapuser.md#status): {', '.join(shared)}."
@@ -91,7 +95,7 @@ def _status(kind: Kind) -> Iterator[str]:
 
 
 def _walk(kind: Type, path: str = "") -> Iterator[tuple[str, Field]]:
-    """Go through all fields, those inside others too, with their paths."""
+    """Yield every field of a type recursively, each with its path, such as `attributes[].name`."""
     if isinstance(kind, Array):
         yield from _walk(kind.items, f"{path}[]")
     if isinstance(kind, Object):
@@ -102,7 +106,10 @@ def _walk(kind: Type, path: str = "") -> Iterator[tuple[str, Field]]:
 
 
 def _spec_row(path: str, field: Field) -> tuple[str, str]:
-    """Return a field's row. It has only two cells, so that the description has room."""
+    """Return the table row for a spec field.
+
+    The name, type and default share one cell, so that the description column can be wide.
+    """
     facts = [_type(field.type)]
     if field.required:
         facts.append("required")

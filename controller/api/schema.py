@@ -1,4 +1,4 @@
-"""Writes the kinds as the API server wants them: as CustomResourceDefinitions."""
+"""Builds the CustomResourceDefinition of each kind from its definition in Python."""
 
 from typing import Any
 
@@ -20,7 +20,8 @@ from controller.api.shared import UNTOUCHED
 
 Schema = dict[str, Any]
 
-# Removing a CRD deletes every object of its kind: tools that prune or uninstall leave it.
+# These annotations stop Argo CD, Helm and Flux from deleting a CRD when they prune or uninstall.
+# Deleting a CRD would delete every object of its kind.
 KEEP = {
     "argocd.argoproj.io/sync-options": "Delete=false,Prune=false",
     "helm.sh/resource-policy": "keep",
@@ -57,7 +58,8 @@ def _version(kind: Kind) -> Schema:
         "storage": True,
         "subresources": {"status": {}},
         "additionalPrinterColumns": [_column(column) for column in kind.columns],
-        # Kubernetes 1.30 knows this field, and drops it while its feature gate is off.
+        # selectableFields is safe on Kubernetes 1.30, which accepts the field and drops it if the
+        # feature gate is off.
         **(
             {"selectableFields": [{"jsonPath": p} for p in kind.selectable]}
             if kind.selectable
@@ -118,7 +120,7 @@ def schema(kind: Type) -> Schema:
 
 
 def _present(**words: object) -> Schema:
-    """Drop what is not said. A minimum of 0 is said, a minLength of 0 says nothing."""
+    """Return the schema keywords whose value is neither None nor "". A value of 0 is kept."""
     return {name: value for name, value in words.items() if value is not None and value != ""}
 
 
@@ -157,7 +159,8 @@ def _field(field: Field) -> Schema:
     found = {"description": field.description, **schema(field.type)}
     if field.nullable:
         found["nullable"] = True
-    if field.default is not None:  # `kubectl explain` shows the description only
+    if field.default is not None:
+        # Repeat the default in the description, because `kubectl explain` does not show defaults.
         found["description"] += f" Default: {field.default_word}."
         found["default"] = field.default
     return found

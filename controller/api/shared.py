@@ -1,4 +1,4 @@
-"""Fields that several kinds have in one shape, and the names that attributes may have."""
+"""Defines the fields and rules that several kinds share, and lists lldap's built-in attributes."""
 
 import datetime
 import re
@@ -18,7 +18,7 @@ from controller.api.names import (
     UndoneType,
 )
 
-# The limits of Kubernetes' own Condition (meta/v1).
+# The schema of a status condition. Its lengths and patterns match Kubernetes' metav1.Condition.
 CONDITION: Final = Object(
     fields=(
         Field(
@@ -70,7 +70,8 @@ CONDITION: Final = Object(
     )
 )
 
-LLDAP_NAME: Final = String(min_length=1, max_length=255)  # of a user or group, as its databases do
+# The type of a username or group name. lldap's database columns hold at most 255 characters.
+LLDAP_NAME: Final = String(min_length=1, max_length=255)
 
 _INSTANCE: Final = Field(
     name="instance",
@@ -166,13 +167,16 @@ _CONDITIONS: Final = Field(
 
 
 def status(*own: Field, sealed: bool = True) -> Object:
-    """Return the status of a kind: its own fields, and those that all have."""
+    """Return the type of a kind's status, which has `own` plus the fields common to all kinds.
+
+    `sealed` adds status.seal, the operator's signature of the lldap uuids in the status.
+    """
     seal = (_SEAL,) if sealed else ()
     last = (_RECONCILE_AT, *seal, _OBSERVED_GENERATION, _CONDITIONS)
     return Object(fields=(_INSTANCE, _SERVER, *own, *last))
 
 
-# The status that the CRDs give an object until an operator writes one.
+# The CRDs' default for `status`. An object shows it until the operator first writes the status.
 UNTOUCHED: Final = {
     "conditions": [
         {
@@ -190,13 +194,18 @@ UNTOUCHED: Final = {
 
 
 def deletion_policy(description: str) -> Field:
-    """Return the field `deletionPolicy`, which has no default: what none means differs."""
+    """Return the definition of spec.deletionPolicy.
+
+    The field has no default in the CRD, because the behaviour without it depends on the kind, and
+    on whether the operator created or adopted the account or group.
+    """
     return Field(
         name="deletionPolicy", type=String(enum=tuple(DeletionPolicy)), description=description
     )
 
 
-# The calendar as a pattern: CEL's timestamp() fails on 30 February without the rule's message.
+# These regular expressions match only dates that exist. CEL's timestamp() is not used, because on
+# a date such as 30 February it fails with its own error instead of the validation rule's message.
 _DAY: Final = "(0[1-9]|1[0-2])-(0[1-9]|1[0-9]|2[0-8])|(0[13-9]|1[0-2])-(29|30)|(0[13578]|1[02])-31"
 _LEAP_YEAR: Final = "[1-9][0-9](0[48]|[2468][048]|[13579][26])|([2468][048]|[13579][26])00"
 _HOUR: Final = "([01][0-9]|2[0-3]):[0-5][0-9]"
@@ -207,7 +216,10 @@ _EXPIRY: Final = (
 
 
 def parse_expiry(text: object) -> datetime.datetime | None:
-    """The time that a value of `expiresAt` means; None if it means none."""
+    """Parse an RFC 3339 time or a date, as in spec.expiresAt. Return None for any other value.
+
+    A date without a time means 00:00 UTC of that day.
+    """
     if not isinstance(text, str) or not re.fullmatch(_EXPIRY, text):
         return None
     when = datetime.datetime.fromisoformat(text.upper())
@@ -215,7 +227,10 @@ def parse_expiry(text: object) -> datetime.datetime | None:
 
 
 def expires_at(effect: str) -> Field:
-    """Return the field `expiresAt`, which goes with EXPIRY_IS_A_TIME."""
+    """Return the definition of spec.expiresAt, with a description that starts with `effect`.
+
+    A spec with this field must also list the rule EXPIRY_IS_A_TIME, which validates the format.
+    """
     return Field(
         name="expiresAt",
         type=String(max_length=64),
@@ -238,7 +253,7 @@ EXPIRY_IS_A_TIME: Final = Rule(
 )
 EXPIRES: Final = Column(name="Expires", path=".spec.expiresAt", priority=1)
 
-# Names as lldap stores them: in lower case. Seen on lldap 0.6.3.
+# The names of the built-in attributes of lldap 0.6.3, in lower case as lldap stores them.
 USER_READ_ONLY: Final = (
     "creation_date",
     "modified_date",
@@ -253,7 +268,8 @@ GROUP_READ_ONLY: Final = ("creation_date", "group_id", "modified_date", "uuid")
 GROUP_FIELDS: Final = ("display_name",)
 GROUP_BUILT_IN: Final = frozenset({*GROUP_READ_ONLY, *GROUP_FIELDS})
 
-# What lldap lets a custom attribute be called; of its built-in ones only avatar, mail and uuid fit.
+# The names that lldap allows for a custom attribute. The pattern has no underscore, so it also
+# excludes all built-in attributes except avatar, mail and uuid.
 NAME: Final = String(min_length=1, max_length=64, pattern="^[a-zA-Z0-9-]+$")
 
 MAX_ATTRIBUTES: Final = 64
@@ -292,7 +308,11 @@ NAMES_DIFFER: Final = Rule(
 def attributes(
     *, fields: tuple[str, ...], instead: str, read_only: tuple[str, ...], description: str
 ) -> Field:
-    """Return the field `attributes` of a kind whose own `fields` are set by `instead`."""
+    """Return the definition of spec.attributes, with rules that refuse reserved attribute names.
+
+    `fields` lists the lldap attributes that have a dedicated spec field, and `instead` names those
+    spec fields for the error message. `read_only` lists the attributes that lldap sets itself.
+    """
     rules = (
         _not_in(fields, f"set {instead} instead of an attribute named {' or '.join(fields)}"),
         _not_in(read_only, f"lldap itself sets {', '.join(read_only)}: remove the entry"),

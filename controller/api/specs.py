@@ -1,6 +1,8 @@
-"""The specs of the four kinds as the reconcilers read them.
+"""Parses the spec of each kind into a dataclass for the reconcilers.
 
-They are checked once more, for objects that an older or missing CRD let through.
+Parsing repeats the validation of the CRD, because an object may have been stored under an older
+CRD, or may not have come from the API server at all. A null counts as a missing field, defaults
+are filled in, and unknown fields are dropped. For any JSON object, the only error is `InvalidSpec`.
 """
 
 import dataclasses
@@ -25,12 +27,13 @@ from controller.api.passwordsecret import password_secret_ref
 from controller.api.shared import parse_expiry
 from controller.api.user import LLDAP_USER, PROFILE_FIELDS
 
-Attributes = Mapping[str, tuple[str, ...]]  # by name in lower case, as lldap keeps it
+# Maps each attribute name to its values. The names are in lower case, as lldap stores them.
+Attributes = Mapping[str, tuple[str, ...]]
 
 
 @dataclass(frozen=True, slots=True)
 class SecretKey:
-    """Where a password is; the namespace is the object's."""
+    """The name and key of the Secret that holds a password, in the LldapUser's own namespace."""
 
     name: str
     key: str
@@ -38,10 +41,14 @@ class SecretKey:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class UserSpec:
-    """spec of an LldapUser. None is "not declared"; an empty text is declared and clears.
+    """The validated spec of an LldapUser.
 
-    The operator does not read `groups`, `disabled`, `expires_at` and `deletion_policy` from here,
-    because a revocation must work with an invalid spec too: see `controller/access/specs.py`.
+    For the display name, first name and last name, None means that the spec omits the field. An
+    empty string means that the operator should clear the value in lldap.
+
+    The operator reads `groups`, `disabled`, `expires_at` and `deletion_policy` from the raw object
+    instead of this class, because it must be able to revoke access even if the spec is invalid.
+    See `controller/access/specs.py`.
     """
 
     username: str
@@ -61,7 +68,7 @@ class UserSpec:
 
     @classmethod
     def parse(cls, obj: Mapping[str, Any]) -> Self:
-        """Read it from an object; InvalidSpec if the operator cannot act on it."""
+        """Parse the spec of an LldapUser. Raise InvalidSpec if it fails validation."""
         spec = _spec(LLDAP_USER, obj)
         secret = spec.get("passwordSecretRef") or password_secret_ref(obj)
         return cls(
@@ -82,7 +89,7 @@ class UserSpec:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class GroupSpec:
-    """spec of an LldapGroup."""
+    """The validated spec of an LldapGroup."""
 
     display_name: str
     attributes: Attributes
@@ -92,7 +99,7 @@ class GroupSpec:
 
     @classmethod
     def parse(cls, obj: Mapping[str, Any]) -> Self:
-        """Read it from an object; InvalidSpec if the operator cannot act on it."""
+        """Parse the spec of an LldapGroup. Raise InvalidSpec if it fails validation."""
         spec = _spec(LLDAP_GROUP, obj)
         return cls(
             display_name=spec["displayName"],
@@ -105,7 +112,7 @@ class GroupSpec:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class MembershipSpec:
-    """spec of an LldapMembership."""
+    """The validated spec of an LldapMembership."""
 
     user_name: str
     group_name: str
@@ -114,7 +121,7 @@ class MembershipSpec:
 
     @classmethod
     def parse(cls, obj: Mapping[str, Any]) -> Self:
-        """Read it from an object; InvalidSpec if the operator cannot act on it."""
+        """Parse the spec of an LldapMembership. Raise InvalidSpec if it fails validation."""
         spec = _spec(LLDAP_MEMBERSHIP, obj)
         return cls(
             user_name=spec["userName"],
@@ -126,7 +133,7 @@ class MembershipSpec:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class AttributeSchemaSpec:
-    """spec of an LldapAttributeSchema; the name in lower case, as lldap keeps it."""
+    """The validated spec of an LldapAttributeSchema, with the name in lower case as in lldap."""
 
     attribute_name: str
     attribute_type: AttributeType
@@ -138,7 +145,7 @@ class AttributeSchemaSpec:
 
     @classmethod
     def parse(cls, obj: Mapping[str, Any]) -> Self:
-        """Read it from an object; InvalidSpec if the operator cannot act on it."""
+        """Parse the spec of an LldapAttributeSchema. Raise InvalidSpec if it fails validation."""
         spec = _spec(LLDAP_ATTRIBUTE_SCHEMA, obj)
         return cls(
             attribute_name=spec["attributeName"].lower(),
@@ -165,10 +172,11 @@ def _deletion_policy(spec: Mapping[str, Any]) -> DeletionPolicy | None:
     return DeletionPolicy(word) if word else None
 
 
-class InvalidSpec(Exception):  # noqa: N818  it names the state of the object, as reasons do
-    """A spec that the operator does not act on: `field` is its path, `reason` what is wrong.
+class InvalidSpec(Exception):  # noqa: N818 - named after the condition reason InvalidSpec
+    """Raised when a spec fails validation.
 
-    The text quotes names and limits, never a value.
+    `field` is the path of the invalid field, and `reason` says what is wrong with it. The message
+    contains field names and limits, but never the field's value.
     """
 
     def __init__(self, field: str, reason: str) -> None:
@@ -178,9 +186,10 @@ class InvalidSpec(Exception):  # noqa: N818  it names the state of the object, a
 
 
 def read_object(kind: Object, value: object, path: str) -> dict[str, Any]:
-    """Return `value` without nulls and with defaults filled in; InvalidSpec if it breaks a limit.
+    """Validate `value`, and return a copy without nulls and with defaults filled in.
 
-    Fields that are not described are dropped: a newer version may have put them there.
+    Raise InvalidSpec for the first violation. Unknown fields are dropped instead of refused,
+    because they may belong to a newer version of the CRD.
     """
     errors: list[InvalidSpec] = []
     found = _object(kind, value, path, errors)
@@ -190,7 +199,7 @@ def read_object(kind: Object, value: object, path: str) -> dict[str, Any]:
 
 
 def find_violations(kind: Object, value: object, path: str) -> list[InvalidSpec]:
-    """All limits and rules that `value` breaks, of which `read_object` raises the first."""
+    """Return all validation errors of `value`, whereas `read_object` raises only the first."""
     errors: list[InvalidSpec] = []
     _read(kind, value, path, errors)
     return errors

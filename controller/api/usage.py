@@ -1,15 +1,19 @@
-"""The example and the links with which each kind's reference page starts."""
+"""Holds the example manifest and the links at the top of each kind's reference page."""
 
 from typing import Final, NamedTuple
 
 
 class Usage(NamedTuple):
-    """Holds an example's name and the lines of its spec, and links by their titles."""
+    """The example manifest and the links for the reference page of one kind."""
 
     name: str
+    """The metadata.name of the example object."""
     spec: tuple[str, ...]
+    """The YAML lines of the example object's spec."""
     guides: dict[str, str]
+    """Maps the title of each link to a page in docs/guides/."""
     files: tuple[str, ...]
+    """The files in docs/examples/ that the reference page links to."""
 
 
 USAGE: Final = {

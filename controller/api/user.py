@@ -1,4 +1,4 @@
-"""LldapUser: a person, or another account, that can log in."""
+"""Defines the kind LldapUser, which declares an lldap account for a person or an application."""
 
 import re
 import unicodedata
@@ -46,7 +46,9 @@ from controller.api.shared import (
 MAX_GROUPS: Final = 128
 
 _NAME: Final = String(max_length=255)
-_INVISIBLE: Final = frozenset({"Zs", "Zl", "Zp", "Cc", "Cf"})  # [\p{Z}\p{Cc}\p{Cf}] of RE2
+# The Unicode categories of spaces, control characters and format characters. The CEL rules below
+# match the same characters with [\p{Z}\p{Cc}\p{Cf}].
+_INVISIBLE: Final = frozenset({"Zs", "Zl", "Zp", "Cc", "Cf"})
 _CAPITAL: Final = frozenset({"Lu", "Lt"})
 
 
@@ -431,10 +433,13 @@ _STATUS: Final = status(
 )
 
 USER_MODEL_FIELDS: Final = model_fields(_SPEC)
-"""Maps the spec's address and profile fields to their names in `lldap.User` and `UserSpec`."""
+"""Maps spec fields such as email and firstName to their names in `lldap.User` and `UserSpec`."""
 
 PROFILE_FIELDS: Final = {name: each for name, each in USER_MODEL_FIELDS.items() if name != "email"}
-"""The same mapping without the address. These fields are optional and give no access."""
+"""USER_MODEL_FIELDS without email, which leaves the optional display, first and last name.
+
+Unlike the e-mail address, which receives password reset links, these give no access to an account.
+"""
 
 LLDAP_USER: Final = Kind(
     kind="LldapUser",

@@ -1,47 +1,48 @@
-"""Words the steps in lldap's web UI that messages advise.
+"""Provides the instructions for lldap's web UI that the operator includes in its messages.
 
 Each phrase names the page and the button with the labels of lldap 0.6.3, and begins in lower case
-so that it can continue a sentence. The phrases are short because a condition's message has a limit.
+so that it can continue a sentence. The phrases are short because the message of a condition has a
+maximum length.
 """
 
 from typing import Final, Literal
 
 Page = Literal["Users", "Groups", "Users or Groups"]
-"""The list in the web UI's navigation bar that has the account or group."""
+"""The item in the navigation bar of lldap's web UI under which an account or group is listed."""
 
 FORGOT_PASSWORD: Final = 'click "Forgot your password?" on lldap\'s login page'  # noqa: S105
 
 
 def open_entry(page: Page, name: str) -> str:
-    """Say how to reach the page of an account or group."""
+    """Return instructions for opening the page of an account or group in lldap's web UI."""
     return f"open {name} under {page} in lldap's web UI"
 
 
 def delete_entry(page: Page, name: str) -> str:
-    """Say how to delete an account or group."""
+    """Return instructions for deleting an account or group in lldap's web UI."""
     return f"click Delete beside {name} under {page} in lldap's web UI"
 
 
 def set_password(name: str) -> str:
-    """Say how an admin sets the password of an account."""
+    """Return instructions with which an admin sets an account's password in lldap's web UI."""
     return f'{open_entry("Users", name)}, and click "Modify password"'
 
 
 def add_to_group(name: str) -> str:
-    """Say how to add an account to a group."""
+    """Return instructions for adding an account to a group in lldap's web UI."""
     return f'{open_entry("Users", name)}, choose the group, and click "Add to group"'
 
 
 def remove_from_group(name: str) -> str:
-    """Say how to remove an account from a group."""
+    """Return instructions for removing an account from a group in lldap's web UI."""
     return f"{open_entry('Users', name)}, and click the red X beside the group"
 
 
 def clear_field(page: Page, name: str, attribute: str) -> str:
-    """Say how to remove the values of an attribute from one account or group.
+    """Return instructions for clearing an attribute of one account or group in lldap's web UI.
 
-    Advice must not say "remove the attribute". The only button for that is on the schema pages,
-    and it deletes the values of every account.
+    The text must not say "remove the attribute". That would lead users to the Delete button on the
+    schema page, which deletes the attribute's values from every account.
     """
     return (
         f"{open_entry(page, name)}, empty the field {attribute.capitalize()}, "
@@ -50,7 +51,7 @@ def clear_field(page: Page, name: str, attribute: str) -> str:
 
 
 def remove_rows(page: Page, name: str, attribute: str) -> str:
-    """Say how to remove the values of a list attribute from one account or group."""
+    """Return instructions for clearing a list attribute of one account or group in the web UI."""
     return (
         f"{open_entry(page, name)}, click the red X beside each row of "
         f'{attribute.capitalize()}, and click "Save changes"'
@@ -58,7 +59,10 @@ def remove_rows(page: Page, name: str, attribute: str) -> str:
 
 
 def delete_from_schema(target: str, attribute: str) -> str:
-    """Say how to delete an attribute with all its values. `target` is "user" or "group"."""
+    """Return instructions for deleting an attribute from lldap's schema, with all its values.
+
+    `target` is "user" or "group".
+    """
     return (
         f'click Delete beside {attribute} under "{target.capitalize()} schema" in lldap\'s web UI'
     )
