@@ -1,4 +1,4 @@
-"""Builds the files under deploy/ that repeat other files there, for `make generate`."""
+"""Generates the Helm chart's copies of the manifests, and the health checks for Argo CD."""
 
 import textwrap
 from collections.abc import Mapping
@@ -41,9 +41,10 @@ data:
 
 
 def chart_files(root: Path, newer: Mapping[str, str]) -> dict[str, str]:
-    """Return the chart's copies of the raw manifests, by their paths under the root.
+    """Return the Helm chart's copies of the files in deploy/, keyed by path relative to `root`.
 
-    `newer` holds generated texts that replace what is on disk, so that one run updates both.
+    `newer` maps paths to contents that this run has generated but not yet written. They take
+    precedence over the files on disk, so that one run updates both a CRD and its copy.
     """
     deploy = root / "deploy"
     copies = {"deploy/chart/files/README.md": CHART_README}
@@ -56,7 +57,10 @@ def chart_files(root: Path, newer: Mapping[str, str]) -> dict[str, str]:
 
 
 def argocd_patch(root: Path) -> dict[str, str]:
-    """Return the patch of Argo CD's ConfigMap, which needs the health check once for each kind."""
+    """Return the path and contents of the patch that adds health checks to Argo CD's ConfigMap.
+
+    The patch repeats the script health.lua under a separate key for each kind.
+    """
     folder = "deploy/gitops/argocd"
     script = textwrap.indent((root / folder / "health.lua").read_text(encoding="utf-8"), "    ")
     checks = (f"  resource.customizations.health.{GROUP}_{k.kind}: |\n{script}" for k in KINDS)

@@ -1,4 +1,4 @@
-"""The reference page of all limits, from the constants that enforce them."""
+"""Renders docs/reference/limits.md from the constants that define the limits in the code."""
 
 from typing import Final
 
@@ -32,7 +32,8 @@ def _size(count: int) -> str:
     return f"{count:,} bytes"
 
 
-# By heading: what happens beyond the limits, and the limits.
+# Maps each heading of the limits page to a pair. The first item says what happens when a limit is
+# exceeded, and the second item holds the rows of the section's table.
 _SECTIONS: Final[dict[str, tuple[str, dict[str, str]]]] = {
     "Objects": (
         (
@@ -127,7 +128,7 @@ _SECTIONS: Final[dict[str, tuple[str, dict[str, str]]]] = {
 
 
 def limits_page() -> str:
-    """All limits, and what happens beyond them."""
+    """Return the Markdown page that lists the limits and says what happens when one is exceeded."""
     parts = ["# Limits"]
     for heading, (beyond, limits) in _SECTIONS.items():
         parts += [f"## {heading}", beyond, table(("what", "at most"), list(limits.items()))]

@@ -1,4 +1,4 @@
-"""The reference pages of reasons, settings, metrics and events."""
+"""Renders the Markdown reference pages of condition reasons, settings, metrics and events."""
 
 from controller.api import KINDS
 from controller.api.reasons import Reason, Rule
@@ -75,7 +75,7 @@ A failure is a Warning with the [reason](reasons.md) of the object. These are th
 
 
 def reasons_page() -> str:
-    """Return the page of all reasons, with what to do and when the object is retried."""
+    """Return the reference page of the condition reasons, with their remedies and retry delays."""
     rows = [
         (
             f"`{r}`",
@@ -88,13 +88,13 @@ def reasons_page() -> str:
 
 
 def configuration_page() -> str:
-    """Return the page of all settings."""
+    """Return the reference page of the operator's environment variables and flags."""
     rows = [_variable(*each) for each in VARIABLES.items()]
     return _page(CONFIGURATION_HEAD, table(("variable and flag", "meaning"), rows))
 
 
 def metrics_page() -> str:
-    """Return the page of all metrics."""
+    """Return the reference page of the operator's Prometheus metrics."""
     rows = [
         (f"`{m.name}`<br>{m.type}" + (f" by {', '.join(m.labels)}" if m.labels else ""), m.meaning)
         for m in Metrics(kinds=()).table
@@ -103,7 +103,7 @@ def metrics_page() -> str:
 
 
 def events_page() -> str:
-    """Return the page of the events that are no failures."""
+    """Return the reference page of Kubernetes events, except those for a failed reconcile."""
     rows = [(f"`{reason}`", reason.type, reason.meaning) for reason in EventReason]
     return _page(EVENTS_HEAD, table(("reason", "type", "meaning"), rows))
 
@@ -120,11 +120,12 @@ def _whose(reason: Reason) -> str:
 
 
 def _retried(rule: Rule) -> str:
-    """Say when an object that is not Ready is reconciled again if nothing changes."""
+    """Return a Markdown note on when the object is retried, or "" unless Ready is False."""
     if rule.ready != "False":
         return ""
     if rule.seconds is None:
-        return "<br>*Retried with a back-off of at most 5 min.*"  # This is the queue's own limit.
+        # The 5 minutes in this text must match the maximum back-off of the work queue.
+        return "<br>*Retried with a back-off of at most 5 min.*"
     return f"<br>*Retried after {_time(rule.seconds)}.*"
 
 

@@ -16,8 +16,8 @@ _HEAD: Final = """\
 # In your copy, search for EDIT to find the three values to change. README.md has the steps.
 # Do not run `kubectl delete` on this file: see docs/run/uninstall.md.
 """
-# The keys of install.yaml that get an EDIT comment. The comment has a line of its own above the
-# key, because `make publish` finds the image by the end of its line.
+# Maps each key that users must edit in install.yaml to the text of its "# EDIT" comment. The
+# comment goes above the key, because `make publish` expects the image name at the end of its line.
 _EDIT_COMMENTS: Final = {
     "LLDAP_URL": "the address of lldap's web UI, as the operator's Pods reach it.",
     "LLDAP_ADMIN_USERNAME": "the lldap account whose password is in the Secret lldap-operator.",
@@ -45,9 +45,14 @@ _TO_EDIT: Final = """\
 
 
 def raw_manifest(root: Path, newer: Mapping[str, str]) -> dict[str, str]:
-    """Return the files by their paths. `newer` holds generated texts that replace those on disk."""
+    """Return the single-file install manifests, keyed by path relative to `root`.
+
+    `newer` maps paths to contents that this run has generated but not yet written, such as the
+    CRDs. They take precedence over the files on disk.
+    """
     objects = [each for folder in FOLDERS for each in _build(root, f"deploy/{folder}", newer)]
-    # kubectl applies in this order, so the Pods find their settings and permissions.
+    # Put the Deployment last. kubectl applies objects in file order, so the ConfigMap and the RBAC
+    # objects then exist before the Pods start.
     objects.sort(key=lambda each: each["kind"] == "Deployment")
     text = _dump(*objects)
     one_admin = _ONE_ADMIN_HEAD + _add_one_admin_setup(root / "deploy", text)
@@ -68,11 +73,12 @@ def _mark_values_to_edit(manifest: str) -> str:
 
 
 def _allow_secrets(deploy: Path, manifest: str) -> str:
-    """Return objects that grant the same as deploy/components/generated-passwords.
+    """Return a manifest that allows the operator to write the Secrets of generated passwords.
 
-    The component adds a rule to the operator's ClusterRole. Here the rule gets a ClusterRole of its
-    own, because the next apply of install.yaml would remove it from the operator's. The admission
-    policy comes first, so that kubectl creates the limit before the permission.
+    The Kustomize component deploy/components/generated-passwords does this by adding an RBAC rule
+    to the operator's ClusterRole. This manifest uses a separate ClusterRole, because the next apply
+    of install.yaml would remove an added rule. The admission policy that restricts the permission
+    comes first in the file, so that kubectl creates the policy before it grants the permission.
     """
     own = _find_operators_objects(yaml.safe_load_all(manifest))
     rule, policy = _read_generated_passwords(deploy)
@@ -84,19 +90,25 @@ def _allow_secrets(deploy: Path, manifest: str) -> str:
 
 
 def _find_operators_objects(objects: Iterable[Object]) -> dict[str, Object]:
-    """Return the objects that are named lldap-operator, by their kinds."""
+    """Return the objects that are named lldap-operator, keyed by kind."""
     return {each["kind"]: each for each in objects if each["metadata"]["name"] == "lldap-operator"}
 
 
 def _read_generated_passwords(deploy: Path) -> tuple[Object, list[Object]]:
-    """Return the component's RBAC rule, and its admission policy with the policy's binding."""
+    """Read the Kustomize component generated-passwords.
+
+    Return its RBAC rule for Secrets, and a list with its admission policy and the policy's binding.
+    """
     component = deploy / "components/generated-passwords"
     (patch,) = yaml.safe_load((component / "right.yaml").read_bytes())
     return patch["value"], list(yaml.safe_load_all((component / "policy.yaml").read_bytes()))
 
 
 def _add_one_admin_setup(deploy: Path, manifest: str) -> str:
-    """Change the manifest as deploy/setups/one-admin does. A test compares the two results."""
+    """Return the manifest with the changes that the overlay deploy/setups/one-admin makes.
+
+    This function repeats those changes in Python. A test compares its result with the overlay's.
+    """
     *objects, config, deployment = yaml.safe_load_all(manifest)
     values = yaml.safe_load((deploy / "chart/setups/one-admin.yaml").read_bytes())
     own = _find_operators_objects(objects)
