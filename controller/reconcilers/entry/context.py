@@ -73,7 +73,7 @@ class EntryContext(Generic[S]):
         Raises ReasonedError if `entry` is None, which means that it was deleted in the meantime.
         """
         if entry is None:
-            message = f"{self.label} was deleted in lldap during a change: it is looked at again"
+            message = f"{self.label} was deleted in lldap during an update. The operator will retry"
             raise fail(Reason.DEPENDENCY_NOT_READY, message)
         self.live = entry
 

@@ -273,7 +273,9 @@ class EntryDeletion:
         try:
             self.directory.delete(entry)
         except Refused:
-            self.telemetry.report_left_alone(resource, Reason.REFUSED, label, "lldap guards it")
+            self.telemetry.report_left_alone(
+                resource, Reason.REFUSED, label, "lldap refused to delete it"
+            )
         else:
             self.telemetry.events.normal(
                 resource, EventReason.DELETED, f"{label} was deleted in lldap"

@@ -370,8 +370,8 @@ class UserReconciler:
         if isinstance(error, UniqueViolation):
             raise fail(
                 Reason.CONFLICT,
-                f"lldap's database takes {ctx.lldap_name} or its e-mail address for one that it "
-                "already has: choose another username or e-mail address",
+                f"lldap's database rejects the username {ctx.lldap_name} or its e-mail address "
+                "as a duplicate: choose another username or e-mail address",
             ) from error
 
     def check_before_write(self, ctx: UserContext) -> None:

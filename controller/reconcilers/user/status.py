@@ -94,7 +94,7 @@ def _describe_missing(ctx: UserContext, missing: Collection[str]) -> str:
     if renamed:
         parts.append(f"is in {list_names(renamed)} under a new name")
     if there:
-        parts.append(f"is a member of {list_names(there)} without spec.groups having a say")
+        parts.append(f"is a member of {list_names(there)} without a grant from spec.groups")
     return ", and ".join(parts)
 
 
