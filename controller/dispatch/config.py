@@ -1,4 +1,4 @@
-"""The settings that this operator gives the harness."""
+"""Configures the harness (the generic lifecycle of an object) for the lldap operator."""
 
 from collections.abc import Callable
 from dataclasses import dataclass, replace
@@ -51,7 +51,8 @@ def _rule(reason: Reason) -> Rule:
 
 TAXONOMY: Final = Taxonomy({each: _rule(each) for each in Reason if each.rule.ready == "False"})
 PATIENCE: Final = {each.value: each.rule.patience for each in Reason if each.rule.patience}
-CADENCES: Final = Cadences(ready=0.0, progressing=PROGRESSING_SECONDS)  # one resync serves all
+# A Ready object gets no requeue timer of its own, because the periodic resync enqueues all objects.
+CADENCES: Final = Cadences(ready=0.0, progressing=PROGRESSING_SECONDS)
 
 
 def base_config(
@@ -64,7 +65,10 @@ def base_config(
     uninstalling: Callable[[Resource], bool],
     recorder: Recorder,
 ) -> HarnessConfig[C]:
-    """Return the reasons, retries and conditions. `failures` counts failures in a row."""
+    """Return a harness configuration with this operator's reasons, retry rules and conditions.
+
+    `failures` returns how many reconciles of an object have failed in a row.
+    """
     return HarnessConfig(
         kube=kube,
         status=status,
@@ -98,10 +102,11 @@ def harness_config(
     failures: Callable[[Resource], int],
     recorder: Recorder,
 ) -> HarnessConfig[C]:
-    """Add instances, pause and the circuit breaker to `base_config`.
+    """Return `base_config` extended with instances, the pause annotation and the circuit breaker.
 
-    A living object gets `client` once lldap has been read. For a deleted one the deletion path
-    decides whether it waits for lldap, and asks about an uninstall.
+    An object that is not being deleted waits until lldap has been read for the first time. For an
+    object that is being deleted, `FinalizingHandler` decides whether to wait for lldap. That
+    handler also checks whether the operator is being uninstalled.
     """
 
     def resolve(resource: Resource) -> C:
@@ -129,7 +134,11 @@ def harness_config(
 
 
 def _unenforced_fields(resource: Resource) -> str:
-    """Name what the pause holds back, so that nobody takes Ready for a lock-out."""
+    """Return a warning about the spec fields that are not enforced while the object is paused.
+
+    A paused object keeps the status of its Ready condition. Without the warning, a reader could
+    conclude from Ready=True that `spec.disabled` has locked the account out.
+    """
     return ". ".join(note for field, note in _HELD_BY_PAUSE.items() if resource.spec.get(field))
 
 

@@ -1,4 +1,4 @@
-"""Checks that lldap can be worked with, and keeps its cache up to date."""
+"""Checks that lldap is usable, and keeps the mirror (the in-memory copy of lldap) up to date."""
 
 import threading
 from collections import deque
@@ -10,18 +10,22 @@ from lldap import Client, LoginRefused, Mirror, NotAdmin, NotFound, Session
 from lldap.differences import Differences
 from lldap.names import LLDAP_ADMIN
 
-LONGEST_LOGIN_PAUSE = 120.0  # Each refused login costs lldap a key stretching and lines of its log.
+# The longest back-off, in seconds, after lldap has refused the operator's login. Retries back off
+# because each refused login costs lldap an expensive password hash and adds lines to its log.
+LONGEST_LOGIN_PAUSE = 120.0
 
 
 class Connection:
-    """Asks lldap whether it can be worked with, and what is in it.
+    """Checks the operator's access to lldap, and reads all of lldap into the in-memory mirror.
 
-    It is thread-safe, and makes one bulk read at a time.
+    The class is thread-safe. Only one bulk read (a read of all of lldap) runs at a time.
 
-    `expected` gives ids of users that are probably in lldap: with them the bulk read of many users
-    is quicker. `on_differences` is told what others have changed. `on_replaced` is called when
-    another lldap answers than before, such as one with an empty database. `on_refresh` is called
-    after each bulk read that is no poll.
+    - `expected` returns the ids of users that probably exist in lldap. Knowing the ids speeds up a
+      bulk read of many users.
+    - `on_differences` receives the changes in lldap that the operator did not make itself.
+    - `on_replaced` is called when lldap turns out to be a different installation than before, for
+      example after its database was lost.
+    - `on_refresh` is called after each bulk read, except for the reads that `poll` makes itself.
     """
 
     def __init__(
@@ -44,36 +48,51 @@ class Connection:
         self._on_replaced = on_replaced
         self._on_refresh = on_refresh
         self._clock = clock
-        self._is_admin = True  # as far as it is known
+        # The operator's account is assumed to be in lldap_admin until a check shows otherwise.
+        self._is_admin = True
         self._refused_since: float | None = None
         self._next_login_at = 0.0
-        self._reading = threading.Lock()  # guards the writes of all below
-        self._server: str | None = None  # the uuid of lldap_admin at the last refresh
+        # This lock is held during a bulk read, and guards writes to the attributes below.
+        self._reading = threading.Lock()
+        # The uuid of the group lldap_admin at the last refresh identifies the lldap installation.
+        self._server: str | None = None
         self._durations: deque[float] = deque(maxlen=2)
         self.read_at = clock.monotonic()
-        """When the last bulk read ended."""
+        """The monotonic time at which the last bulk read of lldap ended."""
         self.photos_read_at = self.read_at
-        """When the last bulk read with all attributes ended."""
+        """The monotonic time at which the last bulk read that included users' photos ended."""
         self.photo_bytes = 0
-        """How many bytes a poll without photos saves."""
+        """The number of bytes that a poll of lldap saves by not downloading users' photos."""
         self.read_seconds = 0.0
-        """How long the quicker of the last two bulk reads took: one slow read may be chance."""
+        """The duration of the faster of the last two bulk reads, which sets the poll interval.
+
+        Taking the faster read keeps a single slow read from lengthening the interval.
+        """
 
     def check(self) -> None:
-        """Raise if the operator lacks its rights, and read all of lldap if it is another one."""
+        """Verify that the operator is still an admin of the same lldap installation.
+
+        Raises NotAdmin if the operator's account has left lldap_admin. If lldap has been replaced
+        by another installation, all of lldap is read again.
+        """
         if self._clock.monotonic() < self.read_at + CHECK_SECONDS:
-            return  # A bulk read has just shown both.
+            # A recent bulk read has already verified the privileges and identified the server.
+            return
         if self._require_admin() != self._server:
             self.refresh()
 
     def probe(self) -> None:
-        """Raise unless work can go on; then the mirror shows the whole of lldap as it is now.
+        """Log in, verify the operator's admin privileges, and read all of lldap into the mirror.
 
-        A new login, whose token has the roles as they are now, and the operator's own groups. An
-        account that was seen to lack its rights is not logged in again and again until it has
-        them: lldap answers for its groups from the database, whatever the token says.
+        Raises if lldap is not usable. A new login is needed because a token keeps the privileges
+        that the account had when the token was issued.
 
-        After a refused login the pause doubles, until the password in the Secret changes.
+        If the account was last seen outside lldap_admin, its groups are checked first with the old
+        token, which avoids a login at every probe. This works because lldap reads an account's
+        groups from its database and not from the token.
+
+        While lldap refuses the login, the pause between attempts doubles, up to
+        LONGEST_LOGIN_PAUSE. A change of the operator's credentials ends the pause.
         """
         now, refusal = self._clock.monotonic(), self._session.refusal()
         if refusal is None or self._refused_since is None:
@@ -86,14 +105,19 @@ class Connection:
         self._session.renew()
         self._refused_since = None
         self._require_admin()
-        self._refresh(lambda _: None)  # Every object is compared when the gate opens.
+        # The differences can be ignored, because every object is enqueued after a successful probe.
+        self._refresh(lambda _: None)
 
     def refresh(self) -> None:
-        """Read all of lldap into the mirror. Changes that are made meanwhile are kept."""
+        """Read all of lldap into the mirror, keeping updates that workers store during the read."""
         self._refresh(self._on_differences)
 
     def poll(self, *, photos: bool = True) -> None:
-        """Do the same without the work that follows a refresh, such as testing passwords."""
+        """Read all of lldap into the mirror, and report the differences to `on_differences`.
+
+        Unlike `refresh`, a poll triggers no follow-up work, such as verifying passwords again. If
+        the poll finds that lldap has been replaced by another installation, a refresh follows.
+        """
         with self._reading:
             began = self._clock.monotonic()
             differences = self._mirror.poll(self._client, self._expected(), photos=photos)
@@ -123,10 +147,14 @@ class Connection:
         self.read_seconds = min(self._durations)
 
     def _require_admin(self) -> str:
-        """Return the uuid of lldap_admin, by the operator's own groups as they are now."""
+        """Read the groups of the operator's account, and return the uuid of the group lldap_admin.
+
+        Raises NotAdmin if the account is not in that group.
+        """
         try:
             uuid = self._client.own_group_uuids().get(LLDAP_ADMIN)
-        except NotFound:  # A token outlives its account.
+        except NotFound:
+            # The operator's account was deleted, but lldap still accepts the account's token.
             own = self._session.login().username
             raise LoginRefused(f"lldap has no account {own}", username=own) from None
         self._is_admin = uuid is not None

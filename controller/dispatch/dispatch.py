@@ -1,4 +1,4 @@
-"""Turns a key of the work queue into a run of the harness."""
+"""Finds the object for a key from the work queue, and reconciles that object with the harness."""
 
 import logging
 from collections.abc import Callable
@@ -15,28 +15,36 @@ from informers import ApiFailure, StatusError
 _LOG = logging.getLogger("controller.reconcile")
 
 AFTER_UNINSTALL_SECONDS = 30.0
-RECYCLE_BIN_NAMESPACE = "recycle.bin"  # In the keys of entries in the bin. No namespace has a dot.
+# Accounts and groups in the recycle bin have no object, so their work queue keys use this
+# pseudo-namespace. It cannot clash with a real namespace, whose name cannot contain a dot.
+RECYCLE_BIN_NAMESPACE = "recycle.bin"
 
 C = TypeVar("C")
 
 
 @dataclass(frozen=True)
 class Dispatcher(Generic[C]):
-    """Looks an object up and hands it to the harness. One thread at a time works on a key."""
+    """Looks up the object for a work queue key, and passes the object to the harness.
+
+    Several threads may use a dispatcher, but not for the same key at the same time.
+    """
 
     harness: Harness[C]
     get: Callable[[Kind, str, str], Resource | None]
-    """The cached object, by kind, namespace and name."""
+    """Returns the object with this kind, namespace and name from the informer cache, or None."""
     handler_of: Callable[[Resource], Handler[C]]
     gate: Gate
     on_missing_group: Callable[[str], None]
-    """Told the key of an LldapGroup that does not exist: a built-in one is created again."""
+    """Called with the key of an LldapGroup that is not in the informer cache.
+
+    If the key belongs to one of lldap's built-in groups, the callback creates the LldapGroup.
+    """
     uninstalling: Callable[[Kind], bool]
     sweep: Callable[[Kind, str], Result]
-    """Does what is due for the user or group of that id in the recycle bin."""
+    """Reconciles an account or group in the recycle bin, given its kind and its id in lldap."""
 
     def reconcile(self, kind: Kind, key: str) -> Result:
-        """Reconcile the object `namespace/name`."""
+        """Reconcile the object or recycle bin entry that `key` (`namespace/name`) refers to."""
         namespace, _, name = key.partition("/")
         if namespace == RECYCLE_BIN_NAMESPACE:
             with password_scope():
@@ -56,7 +64,8 @@ class Dispatcher(Generic[C]):
                 self.on_missing_group(key)
         except (ApiFailure, NotLeader) as error:
             if isinstance(error, StatusError) and self.uninstalling(kind):
-                # The refusal is expected. The CRD may be installed again while this process runs.
+                # During an uninstall, the API server is expected to refuse the new LldapGroup.
+                # Retry later, because the CRD may be installed again while this process runs.
                 return Result(requeue_after=AFTER_UNINSTALL_SECONDS)
             _LOG.warning("%s %s is tried again: %s", kind.kind, key, error)
             return Result(rate_limited=True, error=error)
@@ -64,7 +73,7 @@ class Dispatcher(Generic[C]):
 
 
 def log_pass(resource: Resource, result: Result) -> None:
-    """Log the reason and the next step at level debug, without the message."""
+    """Log at debug level the reason of the Ready condition, and when the object is requeued."""
     if not _LOG.isEnabledFor(logging.DEBUG):
         return
     reason = ready_of(resource.status).get("reason", "none")

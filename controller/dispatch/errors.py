@@ -1,4 +1,4 @@
-"""Which reason an object shows for an error: one table for everything that can be raised."""
+"""Maps errors from lldap and the API server to the reason and message of the Ready condition."""
 
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -35,9 +35,11 @@ _WAY_BACK_IN = "If you cannot log in either, see docs/run/locked-out.md"
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """One kind of error: its reason, its words, and what follows.
+    """The condition reason, the message and the retry behavior for one class of errors.
 
-    `quiet`: so many retries go by before the object shows it: it mostly passes by itself.
+    `text` builds the message from the error. `closes_gate` means that the error trips the circuit
+    breaker, which stops all work on lldap. `quiet` is the number of retries before the error is
+    shown in the object's status. It is set for errors that usually go away by themselves.
     """
 
     error: type[BaseException]
@@ -76,7 +78,7 @@ def _lldap_said(error: BaseException) -> str:
     return f": {quoted(error.server_text)}" if error.server_text else ""
 
 
-# The first row that fits decides: children before parents.
+# The first row whose error class matches is used, so a subclass must come before its base class.
 TABLE = (
     Row(BadAnswer, Reason.LLDAP_UNAVAILABLE, _unusable),
     Row(AnswerTooLarge, Reason.LLDAP_UNAVAILABLE, _unusable),
@@ -175,7 +177,8 @@ TABLE = (
         lambda error: (
             f"the request to the API server failed: {quoted(str(error))}; it is tried again"
         ),
-        quiet=9,  # some 2.5 seconds: an election among etcd's members
+        # Nine retries take about 2.5 seconds, which is enough for etcd to elect a new leader.
+        quiet=9,
     ),
 )
 
@@ -184,11 +187,12 @@ _DENIED = (
     "the API server denies the operator's request: {}. Check the operator's Roles",
 )
 
-# What the API server said for good: the same request gets the same answer.
+# The reason and message template for each permanent refusal by the API server. An immediate retry
+# would get the same response, so these errors are shown in the status at once.
 REFUSALS = {
     StatusKind.FORBIDDEN: _DENIED,
     StatusKind.UNAUTHORIZED: _DENIED,
-    # 400 is the answer for an admission webhook that denies without a code.
+    # The API server returns HTTP 400 if an admission webhook denies a request without a code.
     StatusKind.REFUSED: (
         Reason.FORBIDDEN,
         "the API server refuses the request: {}. Check the cluster's admission webhooks",
@@ -205,12 +209,12 @@ REFUSALS = {
 
 
 def row_of(error: BaseException) -> Row | None:
-    """The row for an error, if it is one of those that can be explained."""
+    """Return the first row of TABLE that matches the error's class, or None if no row matches."""
     return next((row for row in TABLE if isinstance(error, row.error)), None)
 
 
 def is_intercepted(error: BaseException) -> bool:
-    """Return whether something in front of lldap or the API server has answered instead of it."""
+    """Return whether the response came from a proxy or gateway instead of the intended server."""
     return isinstance(error, LldapError | ApiFailure) and error.intercepted
 
 
@@ -219,7 +223,7 @@ def _refusal(error: Exception) -> tuple[Reason, str] | None:
 
 
 def explain(error: Exception) -> ReasonedError | None:
-    """The error with its reason, or None for an error that nobody expects."""
+    """Return the error with a condition reason and message, or None if the error is unexpected."""
     if isinstance(error, ReasonedError):
         return error
     refusal = _refusal(error)
@@ -228,13 +232,18 @@ def explain(error: Exception) -> ReasonedError | None:
         return fail(reason, text.format(quoted(str(error))))
     row = row_of(error)
     if row is not None and is_intercepted(error):
-        # The row's text would blame a server that may never have seen the request.
+        # A proxy or gateway sent this response, so keep the error's own message. The message in
+        # TABLE would blame lldap or the API server, which may never have seen the request.
         return fail(row.reason, str(error))
     return reasoned(error) if row is None else fail(row.reason, row.text(error))
 
 
 def explain_probe(error: Exception) -> ReasonedError:
-    """Why lldap cannot be worked with. An unexpected error becomes the cause."""
+    """Return a ReasonedError that says why lldap is not usable.
+
+    An unexpected error is reported as LLDAP_UNAVAILABLE. It is attached as `__cause__`, so that its
+    traceback can be logged.
+    """
     known = explain(error)
     if known is not None:
         return known
@@ -246,12 +255,12 @@ def explain_probe(error: Exception) -> ReasonedError:
 
 
 def closes_gate(error: Exception) -> bool:
-    """Whether all work on lldap has to stop."""
+    """Return whether the error must trip the circuit breaker, which stops all work on lldap."""
     row = row_of(error)
     return row is not None and row.closes_gate
 
 
 def quiet_retries(error: Exception) -> int:
-    """How many retries go by before the object shows the error."""
+    """Return how many times to retry before the error is shown in the object's status."""
     row = None if _refusal(error) is not None else row_of(error)
     return 0 if row is None else row.quiet

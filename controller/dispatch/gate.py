@@ -1,4 +1,8 @@
-"""Stops work while lldap is down: one thread asks lldap again, not every object."""
+"""The gate, which is the circuit breaker for lldap.
+
+While lldap is down, reconciles wait and a single thread probes lldap. Otherwise every object would
+retry on its own.
+"""
 
 import logging
 import random
@@ -9,25 +13,37 @@ from controller.api.reasons import Reason
 from controller.harness import UNTIL_WOKEN, ReasonedError, fail
 from controller.process.clock import Clock
 
-PROBE_SECONDS = (1.0, 5.0)  # between two probes: soon after a restart, yet no storm of logins
-CHECK_SECONDS = 5.0  # while open: an lldap that was replaced, or rights that are gone
-OUTAGE_SECONDS = 15.0  # A shorter one, such as a restart of lldap, is in no idle object's status.
+# The range of the random pause between two probes while lldap is down. The pause is short enough to
+# notice soon that lldap is back, and long enough not to flood lldap with logins.
+PROBE_SECONDS = (1.0, 5.0)
+# While lldap is usable, the operator checks at this interval that it still has admin privileges,
+# and that lldap has not been replaced by another installation.
+CHECK_SECONDS = 5.0
+# An outage of lldap must last this long before the LldapGroup of lldap_admin reports it. A short
+# outage, such as a restart, then does not change the status of an object that has no work to do.
+OUTAGE_SECONDS = 15.0
 
 _LOG = logging.getLogger("controller.dispatch.gate")
 
-WorkKey = tuple[str, str]  # kind, namespace/name
+WorkKey = tuple[str, str]
+"""An object's kind and its `namespace/name`."""
 Job = Callable[[], float]
-"""Does periodic work if it is due, and returns the seconds until it is due again."""
+"""A function that does periodic work if it is due, and returns the seconds until the next run."""
 
 
 class Gate:
-    """Open or closed, and who waits. It is thread-safe.
+    """A thread-safe circuit breaker that tracks whether lldap is usable, and which objects wait.
 
-    It starts closed: the first good probe opens it. `probe` logs in, checks the operator's own
-    rights and reads the mirror anew; `check`, every few seconds while it is open, looks whether it
-    is the same lldap and the rights are there; both raise when work cannot go on. `opened` is told
-    the keys that waited, outside the lock. `explain` makes the reason of a probe's error; one that
-    it does not know is the cause of what it makes.
+    The gate is open while lldap is usable. It starts closed, and a successful probe opens it.
+
+    - `probe` runs while the gate is closed. It logs in, verifies the operator's privileges, and
+      reads all of lldap. It raises if lldap is not usable.
+    - `check` runs every few seconds while the gate is open. It verifies the privileges, and detects
+      a replaced lldap. If it raises, the gate closes.
+    - `explain` converts an error of `probe`, `check` or a job into a reason and a message. If the
+      result has a `__cause__`, the gate logs that traceback.
+    - `opened` receives the keys of the waiting objects when the gate opens. It is called without
+      the gate's lock.
     """
 
     def __init__(
@@ -46,38 +62,47 @@ class Gate:
         self._opened = opened
         self._clock = clock
         self._random = random
-        self.probed = False  # whether the first probe has ended, well or not
-        self._looked = clock.monotonic()  # when the last probe or check ended
+        self.probed = False
+        """Whether the first probe of lldap has finished, successfully or not."""
+        self._looked = clock.monotonic()
+        """The time at which the last successful probe or check of lldap ended."""
         self._opened_at = self._closed_at = clock.monotonic()
         self._wake: Callable[[], None] = lambda: None
         self._jobs_while_open: Sequence[Job] = ()
         self._jobs: Sequence[Job] = ()
-        self._lock = threading.Lock()  # guards the next two
+        # This lock guards `_closed` and `_waiting`.
+        self._lock = threading.Lock()
         self._closed: ReasonedError | None = fail(
             Reason.LLDAP_UNAVAILABLE, "lldap was not reached yet since the operator started"
         )
         self._waiting: set[WorkKey] = set()
 
     def on_close(self, wake: Callable[[], None]) -> None:
-        """`wake` is called when `step` should run at once: most broken connections are one alone.
+        """Register `wake`, a callback that makes `step` run immediately when the gate closes.
 
-        Not so soon after it has opened: a connection that comes and goes would make a probe, which
-        reads all of lldap, of every error.
+        Most connection errors are isolated, so an immediate probe usually opens the gate again.
+
+        `wake` is not called if the gate opened less than CHECK_SECONDS ago. Otherwise each error of
+        an unstable connection would cause a probe, and each probe reads all of lldap.
         """
         self._wake = wake
 
     def set_jobs(self, *, while_open: Sequence[Job], always: Sequence[Job]) -> None:
-        """Have `step` run these jobs. An error of one in `while_open` closes the gate."""
+        """Set the periodic jobs that `step` runs.
+
+        The jobs in `while_open` run only while lldap is usable. If such a job raises, the gate
+        closes. The jobs in `always` also run during an outage.
+        """
         self._jobs_while_open, self._jobs = while_open, always
 
     @property
     def is_open(self) -> bool:
-        """Whether lldap can be worked with."""
+        """Whether lldap is considered usable, so that reconciles may send requests to it."""
         return self._closed is None
 
     @property
     def outage(self) -> str:
-        """Why lldap has not been usable for a while, or nothing."""
+        """The error message if lldap has been unusable for at least OUTAGE_SECONDS, or else ""."""
         closed, has_lasted = (
             self._closed,
             self._clock.monotonic() >= self._closed_at + OUTAGE_SECONDS,
@@ -85,7 +110,10 @@ class Gate:
         return closed.message if closed is not None and has_lasted else ""
 
     def check(self, key: WorkKey) -> None:
-        """Return if lldap can be worked with, else raise why not. `key` is queued when it can."""
+        """Raise a ReasonedError with the cause of the outage if lldap is not usable.
+
+        In that case `key` is remembered, and is enqueued when lldap is usable again.
+        """
         with self._lock:
             closed = self._closed
             if closed is None:
@@ -94,7 +122,10 @@ class Gate:
         raise ReasonedError(closed.reason, closed.message, after=UNTIL_WOKEN)
 
     def wait(self, key: WorkKey) -> bool:
-        """Have `key` queued when lldap can be worked with again. False if it can now."""
+        """Register `key` to be enqueued when lldap is usable again, and return True.
+
+        If lldap is usable now, register nothing and return False.
+        """
         with self._lock:
             if self._closed is None:
                 return False
@@ -102,12 +133,12 @@ class Gate:
             return True
 
     def forget(self, key: WorkKey) -> None:
-        """The object is gone."""
+        """Remove the key of a deleted object from the keys that wait for lldap."""
         with self._lock:
             self._waiting.discard(key)
 
     def close(self, error: ReasonedError) -> None:
-        """Stop work for lldap until a probe succeeds."""
+        """Mark lldap as unusable because of `error`, until a probe succeeds."""
         with self._lock:
             if self._closed is None:
                 self._closed_at = self._clock.monotonic()
@@ -123,11 +154,15 @@ class Gate:
             )
 
     def step(self) -> float:
-        """Probe if closed, run jobs and check if open; seconds until the next step. One thread."""
+        """Run the probe, check or jobs that are due, and return the seconds until the next call.
+
+        A closed gate probes lldap. An open gate runs its periodic check instead. Call this method
+        from one thread only.
+        """
         waits = []
         try:
             waits += self._step_while_open() if self.is_open else self._step_while_closed()
-        except Exception as error:  # noqa: BLE001 - whatever it is, the gate is closed and says so
+        except Exception as error:  # noqa: BLE001 - any error closes the gate and is logged
             self.close(self._explain(error))
         self.probed = True
         if not self.is_open:

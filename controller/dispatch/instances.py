@@ -1,4 +1,9 @@
-"""Which objects belong to this instance of the operator."""
+"""Decides which objects this instance of the operator reconciles.
+
+Several instances, each with its own lldap, can share a cluster. A label assigns an object to an
+instance, and `status.instance` records which instance has reconciled the object. After the label
+changes, the new instance waits until the former instance has released the object.
+"""
 
 from collections.abc import Callable, Collection
 from dataclasses import dataclass
@@ -13,35 +18,47 @@ from controller.telemetry.metrics import Metrics
 
 @dataclass(frozen=True, kw_only=True)
 class LabelledInstances:
-    """The harness's `Instances`, by the instance label and `status.instance`. It is thread-safe."""
+    """Assigns objects to operator instances by their instance label and `status.instance`.
+
+    The class implements the `Instances` protocol of the harness, and is thread-safe.
+    """
 
     name: str
     built_in_groups: Collection[str]
-    """The keys of their LldapGroups."""
+    """The `namespace/name` keys of the LldapGroups that represent lldap's built-in groups."""
     events: EventRecorder
     metrics: Metrics
     owns_entry: Callable[[Resource], bool]
-    """Whether an account or group of our lldap names the object as its owner."""
+    """Returns whether the object owns an account or group in this instance's lldap."""
     is_contested: Callable[[Resource], bool]
-    """Whether a second operator of this instance, with another lldap, writes the status."""
+    """Returns whether an operator with this instance name but another lldap wrote the status."""
     forget: Callable[[str], None]
-    """Told the uid of an object of another instance."""
+    """Drops the in-memory state of an object that belongs to another instance, given its uid."""
     release_command: Callable[[str, Resource], str]
-    """The command that frees an object of an instance that has no operator any more."""
+    """Returns the command line that releases an object from an instance whose operator is gone."""
 
     def is_ours_by_name(self, resource: Resource) -> bool:
-        """Whether it is the object of a built-in group. Then label and status do not count."""
+        """Return whether the object is this instance's LldapGroup for a built-in group of lldap.
+
+        This instance reconciles such an object regardless of its label and `status.instance`.
+        """
         return resource.kind == LLDAP_GROUP.kind and resource.key in self.built_in_groups
 
     def unwanted_finalizers(self, resource: Resource) -> Collection[str]:
-        """On the object of a built-in group a finalizer would hang an uninstall."""
+        """Return the finalizers that must be removed from the object.
+
+        The LldapGroup of a built-in group must not have the operator's finalizer, because the
+        finalizer would block an uninstall.
+        """
         return (LLDAP_GROUP.finalizer,) if self.is_ours_by_name(resource) else ()
 
     def service(self, resource: Resource) -> Service:
-        """Say whether this instance serves the object, or leaves it to another."""
+        """Decide whether this instance reconciles, waits for, releases or ignores the object."""
         found = Service.SERVED if self.is_ours_by_name(resource) else service(resource, self.name)
         if found is Service.HELD and self.owns_entry(resource):
-            found = Service.SERVED  # a status can be forged, or restored from a backup
+            # `status.instance` names another instance, but the object owns an entry in our lldap.
+            # Trust lldap, because a status can be forged or restored from a backup.
+            found = Service.SERVED
         if found is Service.FOREIGN:
             self.forget(resource.uid)
         elif found is Service.SERVED and self.is_contested(resource):
@@ -56,7 +73,7 @@ class LabelledInstances:
         return found
 
     def held_error(self, resource: Resource) -> ReasonedError:
-        """Return the error that names the instance which holds the object."""
+        """Return the error for an object that its former instance has not released yet."""
         holder = str(resource.recorded.get("instance"))
         return fail(
             Reason.HELD_BY_OTHER_INSTANCE,
@@ -66,7 +83,11 @@ class LabelledInstances:
         )
 
     def on_deleted_while_held(self, resource: Resource) -> None:
-        """Count and report an entry that stays in lldap because another instance holds it."""
+        """Report that the object was deleted before its former instance released it.
+
+        The account or group stays in the former instance's lldap. A metric counts the case, and a
+        Warning event describes it.
+        """
         self.metrics.left_in_lldap.labels(resource.kind, Reason.HELD_BY_OTHER_INSTANCE.value).inc()
         self.events.warning(
             resource,
@@ -76,7 +97,7 @@ class LabelledInstances:
         )
 
     def on_released(self, resource: Resource) -> None:
-        """Report that this instance has let go of the object."""
+        """Emit an event saying that the object no longer belongs to this instance."""
         self.events.normal(
             resource,
             EventReason.RELEASED,

@@ -1,4 +1,8 @@
-"""Recognizes an uninstall, in which objects are deleted and everything in lldap stays."""
+"""Detects that the operator is being uninstalled, so that nothing is deleted in lldap.
+
+Deleting a CRD makes Kubernetes delete all objects of that kind. Their accounts and groups must stay
+in lldap, whatever their deletion policy says.
+"""
 
 from collections.abc import Callable
 from functools import partial
@@ -15,42 +19,52 @@ from controller.process.sharedcall import SharedCall
 from informers import ApiFailure, StatusError, StatusKind
 
 POLL_SECONDS = 5.0
-RESULT_SECONDS = 1.0  # So long one answer serves the deletions that were waiting for a worker.
+# How long the result "no uninstall" is reused for objects that were already being deleted when the
+# API server was queried. The reuse saves requests when many objects are deleted at once.
+RESULT_SECONDS = 1.0
 
 
 class _CachedResult(NamedTuple):
-    """Says that there was no uninstall after these objects had been deleted."""
+    """Records that a check found no uninstall after the objects in `uids` had been deleted."""
 
     uids: set[str]
     valid_until: float
 
 
 class UninstallGuard:
-    """Asks the API server whether the operator is being uninstalled. It is thread-safe."""
+    """A thread-safe check, against the API server, of whether the operator is being uninstalled."""
 
     def __init__(
         self, kube: Kube, namespace: str, deleting: Callable[[Kind], list[Resource]], clock: Clock
     ) -> None:
-        """`deleting` returns the cached objects that wait for the operator's finalizer."""
+        """Create a guard for the operator that runs in `namespace`.
+
+        `deleting` returns the cached objects of a kind that are being deleted and still have the
+        operator's finalizer.
+        """
         self._deleting = deleting
         self._clock = clock
-        self._answers: dict[str, _CachedResult] = {}  # by kind
+        # The keys are the names of kinds, such as "LldapUser".
+        self._answers: dict[str, _CachedResult] = {}
         self._kube = kube
         self._namespace = namespace
         self._ask = {kind.kind: SharedCall(partial(self._read, kind)) for kind in KINDS}
 
     def uninstalling(self, kind: Kind) -> bool:
-        """Tell whether the kind's CRD or the operator's namespace is being deleted.
+        """Return whether the kind's CRD or the operator's namespace is being deleted.
 
-        Raises ReasonedError if the API server gives no clear answer, so that a deletion waits.
+        A CRD that is already gone counts too. Raises ReasonedError if the CRD or the namespace
+        cannot be read, so that the deletion of an object waits.
         """
         return self._ask[kind.kind]()
 
     def is_deleted_by_uninstall(self, kind: Kind, resource: Resource) -> bool:
-        """Ask `uninstalling` for one deleted object, or use an answer of the last second.
+        """Return whether the object is being deleted as part of an uninstall of the operator.
 
-        An uninstall begins before the deletions that it causes. So an answer counts for the
-        objects that were deleted before it was asked for, and for each of them once.
+        An uninstall begins before the deletions that it causes. The result "no uninstall" is
+        therefore valid for every object that was already being deleted before the check. Each of
+        these objects may reuse the result once, within RESULT_SECONDS. In any other case this
+        method calls `uninstalling`, which may raise ReasonedError.
         """
         if self._store_result(kind, resource):
             return False
@@ -70,14 +84,21 @@ class UninstallGuard:
         return answer if answer and self._clock.monotonic() < answer.valid_until else None
 
     def seems_uninstalling(self, kind: Kind) -> bool:
-        """Ask `uninstalling`, and take an unclear answer for False. Delete nothing on this."""
+        """Return whether the operator is being uninstalled, or False if the check fails.
+
+        Do not use this result to allow a deletion in lldap, because False may hide an uninstall.
+        """
         try:
             return self.uninstalling(kind)
         except ReasonedError:
             return False
 
     def is_in_progress(self, kind: Kind) -> bool:
-        """Tell whether the CRD or the operator's namespace is Terminating, and not yet gone."""
+        """Return whether the kind's CRD or the operator's namespace is Terminating right now.
+
+        Unlike in `uninstalling`, a CRD that is already gone does not count, and a failed request
+        gives False.
+        """
         try:
             return self._definition_goes(kind, if_gone=False) or self._namespace_goes()
         except ReasonedError:
@@ -117,7 +138,10 @@ class UninstallGuard:
         return self._goes(namespace, self._namespace, what)
 
     def _goes(self, answer: Object, name: str, what: str) -> bool:
-        """Tell whether the object is being deleted. An answer about another object is unclear."""
+        """Return whether the CRD or namespace in the API server's response is being deleted.
+
+        Raises ReasonedError if the response does not describe an object called `name`.
+        """
         metadata = answer.get("metadata")
         if not isinstance(metadata, dict) or metadata.get("name") != name:
             raise self._unclear(what)
@@ -132,9 +156,11 @@ class UninstallGuard:
 
 
 class UninstallPoller:
-    """Queues waiting deletions again when an uninstall begins, which causes no watch event.
+    """Polls for an uninstall, and then enqueues the objects whose deletion is still waiting.
 
-    One thread calls it. It makes no call while no deletion waits.
+    An object that is already being deleted gets no watch event when an uninstall begins, so its
+    finalizer could block the uninstall. The poller sends no requests while no deletion is waiting.
+    Use it from one thread only.
     """
 
     def __init__(
@@ -144,7 +170,7 @@ class UninstallPoller:
         enqueue: Callable[[str, str], None],
         clock: Clock,
     ) -> None:
-        """`enqueue` takes the kind and `namespace/name`."""
+        """Create a poller that calls `enqueue` with an object's kind and `namespace/name`."""
         self._cache = cache
         self._is_in_progress = is_in_progress
         self._enqueue = enqueue
@@ -152,7 +178,7 @@ class UninstallPoller:
         self._due = clock.monotonic() + POLL_SECONDS
 
     def step(self) -> float:
-        """Ask the API server if it is time, and return the seconds until the next time."""
+        """Check for an uninstall if a check is due, and return the seconds until the next check."""
         if (left := self._due - self._clock.monotonic()) > 0:
             return left
         for kind in KINDS:
