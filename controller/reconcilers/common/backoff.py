@@ -1,4 +1,7 @@
-"""Says in an object's status that lldap differs, while the operator backs off from a fight."""
+"""Reports in an object's status that lldap differs from the spec, while the repair is delayed.
+
+The operator delays a repair when another writer, such as a script, keeps reverting it in lldap.
+"""
 
 from collections.abc import Callable
 
@@ -12,11 +15,16 @@ from controller.telemetry.events import EventRecorder
 def report_back_off(
     resource: Resource, plan: Callable[[Resource], list[str]], seconds: float, events: EventRecorder
 ) -> Outcome | None:
-    """Return the outcome of a reconcile that changes nothing, or None if an ordinary one is due."""
+    """Report the postponed repairs as Drifted, and return an outcome that requeues in `seconds`.
+
+    Return None if the caller should reconcile normally. That is the case if the status does not
+    show that lldap has matched the current spec, if planning fails, or if there is nothing to do.
+    """
     if not was_as_declared(resource):
         return None
     try:
-        changes = plan(Resource(resource.raw))  # Planning edits the draft of the status.
+        # Plan on a fresh Resource, because `plan` modifies the status that will be written.
+        changes = plan(Resource(resource.raw))
     except ReasonedError:
         return None
     if not changes:

@@ -1,4 +1,7 @@
-"""What reconcilers plan. A pass applies these, and a dry run prints their `words`."""
+"""The changes that reconcilers plan, as plain data.
+
+A reconcile applies the changes. A dry run shows their descriptions instead.
+"""
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
@@ -14,7 +17,11 @@ _SPEC_NAMES = {python: name for name, python in USER_MODEL_FIELDS.items()}
 
 @dataclass(frozen=True, slots=True)
 class Update:
-    """One updateUser or updateGroup. `fields` are lldap's fields by their names in Python."""
+    """The arguments of one updateUser or updateGroup request to lldap.
+
+    `fields` holds new values for built-in fields, by Python names such as `display_name`. `insert`
+    holds the attributes to set, and `remove` the names of the attributes to remove.
+    """
 
     fields: Mapping[str, str] = field(default_factory=dict)
     insert: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
@@ -24,7 +31,10 @@ class Update:
         return bool(self.fields or self.insert or self.remove)
 
     def describe(self, *, is_group: bool) -> str:
-        """Names and no values, but for a group's new name: a group is known by it."""
+        """Describe the update by listing the names of the changed fields and attributes.
+
+        Values are left out. The exception is a group's new name, because it identifies the group.
+        """
         steps = {
             "rename to": self.fields.values() if is_group else (),
             "set": () if is_group else [_SPEC_NAMES.get(name, name) for name in self.fields],
@@ -36,7 +46,10 @@ class Update:
 
 @dataclass(frozen=True, slots=True)
 class Change:
-    """One change. Without `words` it only keeps the operator's own records."""
+    """One planned change, with the description that a dry run shows.
+
+    An empty description marks a change to the operator's own bookkeeping, which is not shown.
+    """
 
     description: str
 
@@ -48,14 +61,14 @@ class Create(Change):
 
 @dataclass(frozen=True, slots=True)
 class Adopt(Change):
-    """Write the object's owner attribute."""
+    """Set the owner attribute of an existing account or group, so that the object owns it."""
 
     adoption_state: AdoptionState
 
 
 @dataclass(frozen=True, slots=True)
 class SetFields(Change):
-    """Change fields and attributes."""
+    """Update the fields and attributes of an account or group in lldap."""
 
     update: Update
 
@@ -70,7 +83,7 @@ class Join(Change):
 
 @dataclass(frozen=True, slots=True)
 class Leave(Change):
-    """Take an account out of a group."""
+    """Remove an account from a group."""
 
     user_id: str
     decision: Decision
@@ -78,37 +91,37 @@ class Leave(Change):
 
 @dataclass(frozen=True, slots=True)
 class RecordGrants(Change):
-    """Write the attribute kubernetes-grants."""
+    """Write the attribute `kubernetes-grants`, which records why an account is in each group."""
 
     record: GrantRecord
 
 
 @dataclass(frozen=True, slots=True)
 class CreateMembership(Change):
-    """Create the LldapMembership for a name in spec.groups."""
+    """Create the generated LldapMembership for a group in an LldapUser's `spec.groups`."""
 
     group: str
 
 
 @dataclass(frozen=True, slots=True)
 class OwnMembership(Change):
-    """Give such a membership its owner reference and label back."""
+    """Restore the owner reference and label that link a generated LldapMembership to its user."""
 
     membership: Resource
 
 
 @dataclass(frozen=True, slots=True)
 class DeleteMembership(Change):
-    """Delete such a membership."""
+    """Delete an LldapMembership that the operator generated from an LldapUser's `spec.groups`."""
 
     membership: Resource
 
 
 def report_of(error: ReasonedError) -> Change:
-    """Return the line of a dry run that names a failure which the other changes do not wait for."""
+    """Return a dry-run line for an error that would be reported without blocking other changes."""
     return Change(f"report {error.reason}: {error.message}")
 
 
 def describe_changes(changes: list[Change]) -> list[str]:
-    """What people are told of them."""
+    """Return the descriptions of the changes, leaving out empty descriptions."""
     return [change.description for change in changes if change.description]

@@ -1,4 +1,4 @@
-"""What the operator gives to the `wiring` module of each kind."""
+"""The dependencies from which each kind's `wiring` module builds its reconciler."""
 
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -24,7 +24,8 @@ from lldap.passwords import Passwords
 class SharedDependencies:
     """Holds the clients, caches and settings that all reconcilers share.
 
-    Only wiring code sees this value. A reconciler gets just the parts that it uses.
+    This class is used only to build the reconcilers. Each reconciler receives just the fields that
+    it needs.
     """
 
     settings: Settings

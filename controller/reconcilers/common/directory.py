@@ -1,4 +1,4 @@
-"""Reads and changes single users and groups of lldap, and keeps the mirror in step."""
+"""Reads and changes single accounts and groups in lldap, and updates the lldap cache (`Mirror`)."""
 
 import threading
 from collections.abc import Callable, Iterable, Iterator, Mapping
@@ -24,11 +24,14 @@ E = TypeVar("E", bound=Entry)
 
 @dataclass(frozen=True, kw_only=True)
 class LiveDirectory:
-    """Calls lldap and updates the cache. Whoever reads or changes an entry holds its lock.
+    """Sends requests to lldap, and stores the results in the mirror (the in-memory copy of lldap).
 
-    A pass has two versions of its account. The one that it has read shows lldap at one moment,
-    which a comparison with the password's date needs. `latest` adds what the pass has written
-    since: use it to read an attribute of the operator's, or to compute its next value.
+    A caller must hold the lock of an account or group while it reads or changes that entry.
+
+    A reconcile works with two versions of an account. The version that it read from lldap shows a
+    single moment, which is needed for comparisons with the password's modification date. The
+    version from `latest` also includes the reconcile's later writes. Use `latest` to read one of
+    the operator's own attributes, or to compute that attribute's next value.
     """
 
     client: Client
@@ -37,57 +40,70 @@ class LiveDirectory:
     owner_attribute_schema: OperatorAttribute
     server_key: ServerKey
     refresh: Callable[[], None]
-    """Reads all of lldap into the mirror, now."""
+    """Reads all of lldap into the in-memory mirror, and returns when the read has finished."""
     locks: KeyedLocks = field(default_factory=KeyedLocks)
     _learning: threading.Lock = field(default_factory=threading.Lock)
     _own: dict[tuple[Target, str], OperatorAttribute] = field(default_factory=dict)
 
     @contextmanager
     def reading(self, resource: Resource, locks: Iterable[Key]) -> Iterator[None]:
-        """Check that lldap works, and hold the locks. Nothing is written, so a dry run uses it."""
+        """Hold `locks` during the `with` block, or raise if lldap is known to be down.
+
+        Unlike `writing`, this never changes lldap, so a dry run can use it.
+        """
         self.gate.check((resource.kind, resource.key))
         with self.locks.hold(locks):
             yield
 
     @contextmanager
     def writing(self, resource: Resource, locks: Iterable[Key]) -> Iterator[None]:
-        """Do the same as `reading`, and add the owner attribute to lldap's schema if needed."""
+        """Hold `locks` like `reading`, and add the owner attribute to lldap's schema if needed."""
         with self.reading(resource, locks):
             self.owner_attribute_schema.ensure()
             yield
 
     def named_by(self, resource: Resource) -> Entry | None:
-        """What has the name in the spec of an LldapUser or LldapGroup, by the mirror."""
+        """Return the cached account or group that has the name in the object's spec, or None."""
         if kind_of(resource) is LLDAP_USER:
             return self.mirror.user(lldap_name_of(resource))
         return self.mirror.group_by_name(lldap_name_of(resource))
 
     def read_named_by(self, resource: Resource) -> Entry | None:
-        """The same by lldap itself."""
+        """Read from lldap the account or group with the name in the object's spec, if it exists."""
         if kind_of(resource) is LLDAP_USER:
             return self.read_user(lldap_name_of(resource), report=False)
         found = self.client.find_group_by_name(lldap_name_of(resource))
         return None if found is None else self.read_group(found, report=False)
 
     def reread(self, entry: Entry, *, report: bool = False) -> Entry | None:
-        """What has its id now. The caller is the entry's own reconcile, unless it sets `report`."""
+        """Read the account or group from lldap again by its id, or return None if it is gone.
+
+        Set `report` unless the caller is reconciling the object that owns the entry. The next poll
+        then reports any change that this read finds, so that the owning object is enqueued.
+        """
         if isinstance(entry, User):
             return self.read_user(entry.id, report=report)
         return self.read_group(entry.id, report=report)
 
     def read_user(self, user_id: str, *, report: bool = True) -> User | None:
-        """The account as it is now; the mirror learns of its groups too.
+        """Read an account and its memberships from lldap into the mirror, and return the account.
 
-        A poll cannot find a change that this read has put into the mirror, so the next poll is
-        told of it. Only a caller that has made the change, or deals with it, may turn `report` off.
+        Return None if the account does not exist.
+
+        A poll finds changes by comparing lldap with the mirror, so it would miss a change that this
+        read has already stored. With `report`, the next poll reports such a change anyway. Turn
+        `report` off only if the caller made the change or handles it itself.
         """
         try:
             user, groups = self.client.user_with_groups(user_id)
         except NotFound:
             self.mirror.miss_user(user_id)
             return None
-        if not self._are_mirrored(groups):  # one is new or renamed: by its name it may give rights
-            with self._learning:  # one read serves all workers that have met it
+        # If one of the account's groups is new or renamed, read all of lldap again. The cached name
+        # must be current, because a group's name can give its members privileges.
+        if not self._are_mirrored(groups):
+            # Check again under the lock, so that workers who find the same group share one read.
+            with self._learning:
                 if not self._are_mirrored(groups):
                     self.refresh()
         self.mirror.put_user(user, report=report)
@@ -101,7 +117,11 @@ class LiveDirectory:
         )
 
     def read_group(self, group_id: int, *, report: bool = True) -> Group | None:
-        """The group as it is now; the mirror learns of its members too."""
+        """Read a group and its members from lldap into the mirror, and return the group.
+
+        Return None if the group does not exist. With `report`, the next poll reports any change
+        that this read finds.
+        """
         try:
             group = self.client.group(group_id)
         except NotFound:
@@ -111,7 +131,7 @@ class LiveDirectory:
         return group
 
     def update(self, entry: Entry, update: Update) -> None:
-        """Send the change. The mirror learns of it when the entry is read again."""
+        """Send the update to lldap. The cached entry stays unchanged until it is read again."""
         insert, remove = update.insert, update.remove
         if isinstance(entry, User):
             self.client.update_user(entry.id, **update.fields, insert=insert, remove=remove)
@@ -119,33 +139,41 @@ class LiveDirectory:
             self.client.update_group(entry.id, **update.fields, insert=insert, remove=remove)
 
     def write_own(self, entry: E, shape: AttributeSchema, update: Update) -> E:
-        """Send a change of an attribute of the operator's, and return the entry with that change.
+        """Update one of the operator's own attributes in lldap, and return the updated entry.
 
-        The attribute is added to lldap's schema if needed. The cache learns of the change of an
-        account at once, and of that of a group when the group is read again.
+        The attribute, which `shape` defines, is added to lldap's schema if it is missing. A cached
+        account is updated at once. A cached group stays unchanged until it is read again.
         """
         target = Target.USER if isinstance(entry, User) else Target.GROUP
         self.ensure_own(target, shape)
         try:
             self.update(entry, update)
-        except UnknownAttribute:  # Somebody has deleted the attribute from the schema.
+        except UnknownAttribute:
+            # The attribute has been deleted from lldap's schema. Add it again, and retry once.
             self.mirror.drop_attribute(target, shape.name)
             self.ensure_own(target, shape)
             self.update(entry, update)
-        # Another step may have put other attributes into the cache since `entry` was read.
+        # Apply the update to the cached account instead of `entry`. Another step of the reconcile
+        # may have cached other attributes since `entry` was read, and they must not be lost.
         cached = self.mirror.user(entry.id) if isinstance(entry, User) else None
         if cached is not None and cached.uuid == entry.uuid:
             self.mirror.put_user(_updated(cached, update))
         return _updated(entry, update)
 
     def edit_notes(self, edit: Callable[[Group], Notes]) -> None:
-        """Change the notes of lldap_admin. The caller holds no lock of a group."""
+        """Replace the notes that the operator stores on the group lldap_admin with `edit(group)`.
+
+        The notes record deleted accounts and the last admin (see `controller.ownership.notes`).
+        This method takes the lock of lldap_admin, so the caller must not hold any group's lock.
+        """
         if (admins := self.mirror.group_by_name(LLDAP_ADMIN)) is None:
             return
         with self.locks.hold([group_lock(admins.id)]):
             live = self.client.group(admins.id)
             if live.uuid != admins.uuid:
-                return  # This is a new lldap, in which nobody was deleted.
+                # lldap has been replaced by a new installation. The note is about an account of the
+                # old installation, so it must not be stored here.
+                return
             if (notes := edit(live)) != notes_of(live):
                 name = FORMER_OWNER_SHAPE.name
                 update = Update(insert={name: notes}) if notes else Update(remove=(name,))
@@ -153,17 +181,20 @@ class LiveDirectory:
             self.read_group(admins.id)
 
     def ensure_own(self, target: Target, shape: AttributeSchema) -> None:
-        """Add an attribute of the operator's to lldap's schema unless it is there."""
+        """Add one of the operator's own attributes to lldap's schema if it is missing."""
         attribute = OperatorAttribute(self.client, self.mirror, shape, [target])
         self._own.setdefault((target, shape.name), attribute).ensure()
 
     def latest(self, user: User) -> User:
-        """Return the account with the operator's attributes as they were written last."""
+        """Return the cached account, which has the latest values of the operator's own attributes.
+
+        Return `user` itself if the account is no longer cached, or was replaced by another account.
+        """
         cached = self.mirror.user(user.id)
         return cached if cached is not None and cached.uuid == user.uuid else user
 
     def delete(self, entry: Entry) -> None:
-        """Delete it; one that is gone is success."""
+        """Delete the account or group from lldap and the cache. A missing entry is not an error."""
         if isinstance(entry, User):
             with suppress(NotFound):
                 self.client.delete_user(entry.id)

@@ -1,4 +1,7 @@
-"""Counts the changes in lldap that the operator undoes, and keeps the last ones in the status."""
+"""Reports drift, which is a change made directly in lldap after lldap has matched the spec.
+
+Metrics count the drift, and `status.undoneChanges` lists the latest changes that were undone.
+"""
 
 import datetime
 import threading
@@ -19,11 +22,14 @@ from controller.telemetry.events import EventReason, EventRecorder
 from controller.telemetry.metrics import Metrics
 from controller.watching.queues import PRIORITY_CHANGED, Queues
 
-SHARED_ID_COUNT = 3  # A restore of an older database brings a former owner back once.
+# After this many repairs of an entry's owner attribute, an event warns that a second operator uses
+# the same cluster id. One repair is not enough, because restoring an older lldap database also
+# brings back a former owner.
+SHARED_ID_COUNT = 3
 
 
 def advise_on_reopened_account(user: Resource, now: datetime.datetime) -> str:
-    """Say what to do after the password or address of a locked-out account was set in lldap.
+    """Return advice for a locked-out account whose password or address was changed in lldap.
 
     Usually an admin wanted to let the person back in, so that advice comes first. Otherwise the
     change came from a browser that is still logged in to the account.
@@ -41,7 +47,11 @@ def advise_on_reopened_account(user: Resource, now: datetime.datetime) -> str:
 
 
 def was_as_declared(resource: Resource) -> bool:
-    """Tell whether lldap has matched this very spec. A pause keeps the status from before it."""
+    """Return whether the stored status shows that lldap has matched the object's current spec.
+
+    The reason Drifted counts, because it is set only after such a match. An object that was Ready
+    before it was paused also counts, because a pause keeps the status of the Ready condition.
+    """
     ready = ready_of(resource.recorded)
     if ready.get("observedGeneration") != resource.generation:
         return False
@@ -50,9 +60,10 @@ def was_as_declared(resource: Resource) -> bool:
 
 
 def describe_undone(resource: Resource, what: str, name: str) -> tuple[str, str]:
-    """Say what somebody did in lldap, and which edit of the object would make that stay.
+    """Return a description of an undone change in lldap, and advice on how to make it permanent.
 
-    There is no edit for access that has ended, because the person may have left.
+    The advice is empty if the change gave back access that had ended, such as a group of a disabled
+    account. The person may have left, so the operator does not suggest restoring the access.
     """
     is_user = resource.kind == LLDAP_USER.kind
     user, group = (lldap_name_of(resource), name) if is_user else (name, lldap_name_of(resource))
@@ -89,19 +100,26 @@ def describe_undone(resource: Resource, what: str, name: str) -> tuple[str, str]
 
 @dataclass(frozen=True)
 class UndoneChanges:
-    """Keeps status.undoneChanges of users and groups. It is thread-safe.
+    """Maintains `status.undoneChanges` of LldapUsers and LldapGroups. The class is thread-safe.
 
-    The lists stay in memory too, because another object's reconcile may put a member back.
+    The lists are also kept in memory, because a change can be undone while another object is being
+    reconciled. For example, an LldapMembership's reconcile may add a removed member again. The
+    LldapUser's next reconcile then copies the list into its status.
     """
 
     events: EventRecorder
     queues: Queues
     clock: Clock
-    _lists: dict[str, list[Object]] = field(default_factory=dict)  # By the object's uid.
+    _lists: dict[str, list[Object]] = field(default_factory=dict)
+    """The undone changes of each object, newest first, by the object's uid."""
     _lock: threading.Lock = field(default_factory=threading.Lock)
 
     def add(self, resource: Resource, what: UndoneType, name: str = "") -> None:
-        """Note a change that was just undone, and warn if that concerns access."""
+        """Record a change in lldap that the operator has just undone.
+
+        A Warning event is emitted for a removed member, a changed address, a disabled account that
+        was reopened, and an owner attribute that keeps being overwritten.
+        """
         with self._lock:
             items = self._lists.get(resource.uid) or resource.recorded.get(UNDONE_CHANGES.name, [])
             same = [each for each in items if (each["type"], each.get("name", "")) == (what, name)]
@@ -136,23 +154,29 @@ class UndoneChanges:
             self.events.warning(resource, EventReason.CLUSTER_ID_SHARED, note)
 
     def add_for_other(self, resource: Resource, what: UndoneType, name: str) -> None:
-        """Do the same from the reconcile of any object, and have the status written."""
+        """Record an undone change for `resource`, which need not be the object being reconciled.
+
+        `resource` is enqueued, so that its own reconcile writes the change into its status.
+        """
         self.add(resource, what, name)
         self.queues.add(resource.kind, resource.key, PRIORITY_CHANGED, overtake=False)
 
     def copy_to_status(self, resource: Resource) -> None:
-        """Put the object's list into the draft of its status."""
+        """Copy the object's undone changes from memory into the status that will be written."""
         if self._lists and (items := self._lists.get(resource.uid)):
             resource.status[UNDONE_CHANGES.name] = items
 
     def forget(self, uid: str) -> None:
-        """Drop what is kept in memory for an object."""
+        """Drop the in-memory list of undone changes for the object with this uid."""
         self._lists.pop(uid, None)
 
 
 @dataclass(slots=True)
 class Drift:
-    """Whether somebody has changed lldap after it was made as declared. One thread."""
+    """Tracks whether one reconcile has found drift. The class is not thread-safe.
+
+    Drift is a difference that appears in lldap after lldap has matched the object's current spec.
+    """
 
     resource: Resource
     metrics: Metrics
@@ -160,17 +184,20 @@ class Drift:
     is_found: bool = False
 
     def differs(self) -> None:
-        """Lldap differs from the spec. That is drift if it was as declared before."""
+        """Record that lldap differs from the spec.
+
+        The difference counts as drift only if lldap has matched this spec before.
+        """
         if not self.is_found and was_as_declared(self.resource):
             self.is_found = True
             self.metrics.drift_found.labels(self.resource.kind).inc()
 
     def undid(self, what: UndoneType, name: str = "") -> None:
-        """Keep in the status of a user or group what was set back, if that was drift."""
+        """Add a reverted change to `status.undoneChanges`, if this reconcile has found drift."""
         if self.is_found:
             self.undone.add(self.resource, what, name)
 
     def repaired(self) -> None:
-        """Lldap is as declared again: count the repair."""
+        """Count a repair in the metrics, if this reconcile has found drift."""
         if self.is_found:
             self.metrics.drift_repaired.labels(self.resource.kind).inc()

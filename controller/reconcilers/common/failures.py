@@ -1,4 +1,4 @@
-"""Lets the independent parts of a pass go on when one of them fails."""
+"""Lets the independent steps of a reconcile continue after one step has failed."""
 
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -8,19 +8,24 @@ from controller.harness import ReasonedError, StaleObject
 from informers import ApiFailure, StatusKind
 from lldap import LldapError
 
-# What admission answers. A webhook that sets no code gives 400, which is REFUSED.
+# The errors that the API server returns when admission control denies a request. REFUSED is HTTP
+# 400, which results from a webhook that sets no status code.
 DENIED = frozenset({StatusKind.FORBIDDEN, StatusKind.INVALID, StatusKind.REFUSED})
 
 
 class Failures:
-    """Keeps the first failure. One thread."""
+    """Remembers the first error of several steps, to raise it later. It is not thread-safe."""
 
     def __init__(self) -> None:
         self.first: Exception | None = None
 
     @contextmanager
     def deferred(self) -> Iterator[None]:
-        """Keep what the block raises for `raise_first`, unless lldap as a whole is down."""
+        """Catch an expected error from the `with` block, and save the first one for `raise_first`.
+
+        An error that makes all of lldap unusable is raised at once, because the remaining steps
+        would fail too.
+        """
         try:
             yield
         except (ReasonedError, LldapError, ApiFailure, StaleObject) as error:
@@ -29,6 +34,6 @@ class Failures:
             self.first = self.first or error
 
     def raise_first(self) -> None:
-        """Raise it, if there was one."""
+        """Raise the first error that `deferred` has caught, if there is one."""
         if self.first is not None:
             raise self.first

@@ -1,7 +1,8 @@
-"""The one path by which users, groups, memberships and attribute schemas are deleted.
+"""Adapts each kind's reconciler to the harness, and runs the deletion steps that all kinds share.
 
-The harness has already asked about a pause and a dry run. This path asks about an uninstall, and
-decides whether a deletion waits while lldap is down. Each kind says only what it changes in lldap.
+When an object is deleted, the harness first handles pause and dry-run. `FinalizingHandler` then
+checks whether the operator is being uninstalled, and decides whether the deletion must wait while
+lldap is down. The changes in lldap are left to each kind's implementation of `KindDeletion`.
 """
 
 import enum
@@ -28,38 +29,51 @@ _LOG = logging.getLogger("controller.reconcilers.common.handler")
 
 
 class Effect(enum.Enum):
-    """What the deletion of an object changes in lldap, as far as the caches show."""
+    """How deleting an object is expected to change lldap, which decides if the deletion waits."""
 
     NONE = enum.auto()
-    BOOKKEEPING = enum.auto()  # Only the operator's own attributes change. That does not wait.
-    ACCESS = enum.auto()  # Something is deleted, or access changes. That waits for lldap.
+    """Nothing changes in lldap, so the finalizer can be removed at once."""
+    BOOKKEEPING = enum.auto()
+    """Only the operator's own attributes change. The finalizer is removed even if lldap is down."""
+    ACCESS = enum.auto()
+    """The change is essential, such as deleting an account or revoking a membership.
+
+    The finalizer stays while lldap is down.
+    """
 
 
 class KindDeletion(Protocol):
-    """Says what the deletion of an object of one kind does in lldap."""
+    """The methods that each kind implements to change lldap when one of its objects is deleted."""
 
     def deletion_effect(self, resource: Resource) -> Effect:
-        """Classify the deletion without any call, even if lldap has never been read."""
+        """Return how deleting the object is expected to change lldap.
+
+        This must work while lldap is down, and even if lldap has never been read. It sends no
+        request to lldap, but may send a request to the API server.
+        """
 
     def plan_deletion(self, resource: Resource) -> list[Change]:
-        """List what `finalize` would change, and write nothing. A dry run shows the list."""
+        """List the changes that `finalize` would make, for a dry run, without making them."""
 
     def finalize(self, resource: Resource) -> None:
-        """Change lldap as the deletion policy says. An error keeps the finalizer."""
+        """Apply the object's deletion policy in lldap.
+
+        If this raises and the deletion's effect is `Effect.ACCESS`, the finalizer stays.
+        """
 
     def release(self, resource: Resource) -> None:
-        """Give up ownership, and delete nothing and change nobody's access."""
+        """Give up the object's ownership in lldap, without deleting anything or changing access."""
 
     def warn_of_remaining_access(self, resource: Resource) -> None:
-        """Send a Warning if access outlives the object in a way that people may not expect."""
+        """Emit a Warning event if a user unexpectedly keeps access after the object is deleted."""
 
 
 class KindReconciler(Protocol):
-    """Says what a reconcile of a living object of one kind does in lldap."""
+    """The methods that each kind implements to reconcile an object that is not being deleted."""
 
     @property
     def kind(self) -> Kind:
-        """Return the kind of its objects."""
+        """The kind of the objects that this reconciler handles."""
 
     def converge(self, resource: Resource, client: object, /) -> Outcome:
         """Make lldap match the spec."""
@@ -70,7 +84,7 @@ class KindReconciler(Protocol):
 
 @dataclass(frozen=True)
 class FinalizingHandler:
-    """Joins the reconciler and the deletion of one kind into a handler for the harness.
+    """The handler that the harness calls for one kind, made of its reconciler and deletion logic.
 
     It is thread-safe as long as only one thread at a time works on an object.
     """
@@ -84,16 +98,20 @@ class FinalizingHandler:
 
     @property
     def finalizer(self) -> str:
-        """Return the name of the kind's finalizer."""
+        """The name of the finalizer that the operator adds to objects of this kind."""
         return self.reconciler.kind.finalizer
 
     def migrate(self, resource: Resource) -> None:
-        """Update what an older release stored in Kubernetes, if the kind has such data."""
+        """Migrate an older release's data in Kubernetes, if the reconciler defines `migrate`."""
         if hasattr(self.reconciler, "migrate"):
             self.reconciler.migrate(resource)
 
     def converge(self, resource: Resource, client: object) -> Outcome:
-        """Make lldap match the spec."""
+        """Make lldap match the spec, unless the operator is backing off from this object.
+
+        The operator backs off when another writer keeps reverting its changes in lldap. During the
+        back-off, the difference is reported in the status instead of being repaired.
+        """
         try:
             if (seconds := self.queues.deferred_seconds(resource)) and (
                 waiting := report_back_off(
@@ -110,7 +128,11 @@ class FinalizingHandler:
         return self.reconciler.plan(resource, client)
 
     def delete(self, resource: Resource, _client: object) -> None:
-        """Carry out the deletion in lldap, whatever its policy. An error keeps the finalizer."""
+        """Apply the deleted object's deletion policy in lldap. This is also called for Retain.
+
+        During an uninstall, everything is retained instead. If this method raises, the harness
+        keeps the finalizer and retries.
+        """
         effect = self.deletion.deletion_effect(resource)
         if effect is Effect.NONE:
             return
@@ -123,7 +145,8 @@ class FinalizingHandler:
         except (LldapError, CredentialsError, ReasonedError) as error:
             if isinstance(error, ReasonedError) and error.reason is Reason.DELETING:
                 raise
-            # A read before the failure may have shown that access has to change after all.
+            # Classify the deletion again. Before it failed, `finalize` may have read data from
+            # lldap which shows that access has to change. In that case the finalizer must stay.
             if self.deletion.deletion_effect(resource) is Effect.ACCESS:
                 self._wait_if_down(resource, error)
                 raise
@@ -131,7 +154,10 @@ class FinalizingHandler:
             self.deletion.warn_of_remaining_access(resource)
 
     def plan_deletion(self, resource: Resource, _client: object) -> list[str]:
-        """Describe what `delete` would change. An object in dry-run waits if there is anything."""
+        """Describe the changes that `delete` would make, for an object in dry-run.
+
+        The object keeps its finalizer as long as the list is not empty.
+        """
         effect = self.deletion.deletion_effect(resource)
         if effect is Effect.NONE or self._is_uninstall(resource, effect):
             return []
@@ -141,14 +167,22 @@ class FinalizingHandler:
         return describe_changes(self.deletion.plan_deletion(resource))
 
     def retain(self, resource: Resource) -> None:
-        """Leave everything in lldap, in an uninstall or when the object changes its instance."""
+        """Give up the object's ownership in lldap, without deleting anything there.
+
+        This is called during an uninstall, and when the object moves to another operator instance.
+        If lldap fails, the error is logged and the owner attribute stays in lldap.
+        """
         try:
             self.deletion.release(resource)
         except (LldapError, CredentialsError, ReasonedError) as error:
             self._skip_bookkeeping(resource, error)
 
     def _is_uninstall(self, resource: Resource, effect: Effect) -> bool:
-        """Ask the API server. Without a clear answer, only bookkeeping may go ahead."""
+        """Return whether the object is being deleted as part of an uninstall of the operator.
+
+        If the check fails, a deletion with `Effect.ACCESS` raises and is retried. Any other
+        deletion is treated as an uninstall, which is safe because it only gives up ownership.
+        """
         try:
             return self.guard.is_deleted_by_uninstall(self.reconciler.kind, resource)
         except ReasonedError:
@@ -161,7 +195,11 @@ class FinalizingHandler:
             self.directory.gate.check((resource.kind, resource.key))
 
     def _wait_if_down(self, resource: Resource, error: Exception) -> None:
-        """Raise if lldap is down, and name the way out: lldap may be waiting for this object."""
+        """If lldap is down, raise an error that makes the deletion wait until lldap is back.
+
+        The message suggests the `release` command, because the wait can be a deadlock. If lldap ran
+        in the object's Terminating namespace, lldap cannot start again until the object is gone.
+        """
         gate, why = self.directory.gate, explain_probe(error)
         if closes_gate(error):
             gate.close(why)

@@ -1,4 +1,4 @@
-"""What an object asks for."""
+"""Parses an object's spec, and decides whether its reconcile needs fresh data from lldap."""
 
 from collections.abc import Mapping
 from typing import Any, Protocol, Self, TypeVar
@@ -18,7 +18,7 @@ S = TypeVar("S", bound=_Spec)
 
 
 def read_spec(spec: type[S], resource: Resource) -> S:
-    """The spec; raises ReasonedError InvalidSpec naming the field."""
+    """Parse the object's spec, or raise a ReasonedError (InvalidSpec) that names the bad field."""
     try:
         return spec.parse(resource.raw)
     except InvalidSpec as error:
@@ -26,13 +26,17 @@ def read_spec(spec: type[S], resource: Resource) -> S:
 
 
 def is_full_reconcile_requested(resource: Resource) -> bool:
-    """Whether somebody has set a new value of the annotation reconcile-at."""
+    """Return whether the reconcile-at annotation has a value that has not been handled yet."""
     asked = resource.annotations.get(RECONCILE_AT_ANNOTATION)
     return asked is not None and asked != resource.status.get("reconcileAt")
 
 
 def is_repeated_dry_run(resource: Resource) -> bool:
-    """Return whether a dry run has reported on this spec already, so that the cache will do."""
+    """Return whether the status already has a dry-run result for the object's current spec.
+
+    A repeated dry run uses cached data instead of reading lldap again. A new value of the
+    reconcile-at annotation makes this function return False.
+    """
     ready = ready_of(resource.recorded)
     is_reported = ready.get("observedGeneration") == resource.generation
     return (

@@ -1,4 +1,9 @@
-"""Looks every minute at what a session could undo: disabled accounts, and exact built-in groups."""
+"""Checks disabled accounts, and built-in groups with `spec.exactMembers`, about once a minute.
+
+An lldap session stays valid after its account has lost access. A person who is still logged in
+could set a new password, and a former admin could rejoin lldap_admin. These checks find such a
+change even if lldap is polled rarely or not at all.
+"""
 
 from collections.abc import Callable
 
@@ -13,13 +18,15 @@ from controller.watching.lockoutkeys import lock_out_keys
 from controller.watching.queues import PRIORITY_DUE, Queues
 from lldap.names import BUILT_IN_GROUPS
 
-RECHECK_SECONDS = 50.0  # With the time for the calls it stays within a minute.
+# The interval between checks. It leaves ten seconds for the requests, so that a change in lldap is
+# found within a minute.
+RECHECK_SECONDS = 50.0
 
 
 class Recheck:
-    """Updates the cache and queues the objects.
+    """Rereads disabled accounts and built-in groups from lldap, and enqueues the affected objects.
 
-    It makes no call if there is nothing to check, or if lldap is polled often enough.
+    The reads are skipped if there is nothing to check, or if a poll has read lldap recently.
     """
 
     def __init__(
@@ -38,7 +45,7 @@ class Recheck:
     def step(self) -> float:
         """Run the checks if they are due, and return the seconds until they are due again.
 
-        Raises what lldap's client raises.
+        Errors of the lldap client propagate to the caller.
         """
         now = self._clock.monotonic()
         self._read_at = max(self._read_at, now - (self._directory.mirror.age or 0.0))
@@ -47,7 +54,8 @@ class Recheck:
             self._read_at = now
             self._check_disabled_accounts(self._cache_view())
         if must_read or now >= self._queued_at + RECHECK_SECONDS:
-            # A member can also become undeclared by a change in Kubernetes, which no poll shows.
+            # Enqueue the built-in groups even if a poll has read lldap recently. A change in
+            # Kubernetes can leave a member that no object declares, and a poll does not see that.
             self._queued_at = now
             self._check_built_in_groups(self._cache_view(), must_read=must_read)
         due = min(self._read_at, self._queued_at) + RECHECK_SECONDS
@@ -77,7 +85,8 @@ class Recheck:
                 with self._directory.locks.hold([group_lock(group.id)]):
                     self._directory.read_group(group.id)
             if not all(map(mirror.user, mirror.members(group.id))):
-                self._directory.refresh()  # a member is an account that is new
+                # The group has a member whose account is not cached yet, so read all of lldap.
+                self._directory.refresh()
             self._queues.set_timer(owner, 0)
 
     def _reread_user(self, user_id: str) -> None:

@@ -1,4 +1,4 @@
-"""What reconcilers tell people: in events, in metrics and in the status."""
+"""Helpers with which reconcilers report their work in events, metrics and the object's status."""
 
 from collections.abc import Collection
 from dataclasses import dataclass
@@ -23,16 +23,16 @@ class Telemetry:
     undone: UndoneChanges
 
     def drift(self, resource: Resource) -> Drift:
-        """Begin to look for drift in one reconcile."""
+        """Return a new tracker for the drift that one reconcile of the object finds."""
         return Drift(resource, self.metrics, self.undone)
 
     def record_server(self, resource: Resource) -> None:
-        """Write into the status who serves the object, and with which lldap."""
+        """Record this operator's instance name and the uuid of its lldap in the object's status."""
         resource.status["instance"] = self.instance
         resource.status["server"] = self.mirror.server_uuid
 
     def record_reconcile(self, resource: Resource) -> None:
-        """The same, and that the value of reconcile-at is done."""
+        """Call `record_server`, and mark the reconcile-at annotation as handled in the status."""
         self.record_server(resource)
         asked = resource.annotations.get(RECONCILE_AT_ANNOTATION)
         if asked is not None:
@@ -41,13 +41,14 @@ class Telemetry:
     def report_left_alone(self, resource: Resource, reason: Reason, what: str, why: str) -> None:
         """Report and count that `what` stays in lldap although the object is deleted.
 
-        No rule keeps an object from being deleted, so people have to learn what it leaves behind.
+        If the operator may not delete something in lldap, it still lets Kubernetes delete the
+        object. The Warning event and the metric show people what was left behind.
         """
         self.metrics.left_in_lldap.labels(resource.kind, reason.value).inc()
         self.events.warning(resource, EventReason.LEFT_ALONE, f"{what} stays in lldap: {why}")
 
 
 def list_names(names: Collection[str], most: int = 5) -> str:
-    """The first names, for a message."""
+    """Join the first `most` names in sorted order for a message, and count any remaining names."""
     first, more = sorted(names)[:most], len(names) - most
     return ", ".join([*first, f"{more} others"] if more > 0 else first)
