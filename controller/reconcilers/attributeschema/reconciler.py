@@ -1,4 +1,4 @@
-"""LldapAttributeSchema: a custom attribute of lldap's users or groups."""
+"""Adds and deletes the custom user or group attribute that an LldapAttributeSchema declares."""
 
 import contextlib
 from collections.abc import Iterable
@@ -45,9 +45,10 @@ SHOWN_HOLDERS = 3
 
 @dataclass(frozen=True, kw_only=True)
 class AttributeSchemaReconciler:
-    """Creates the attributes that lldap lacks. One thread at a time works on an object.
+    """Reconciles LldapAttributeSchema objects by adding and deleting attributes in lldap's schema.
 
-    It never changes an attribute, because lldap has no call for that.
+    An existing attribute is never modified, because lldap has no API for that. Only one thread at a
+    time may reconcile a given object.
     """
 
     kind = LLDAP_ATTRIBUTE_SCHEMA
@@ -63,7 +64,11 @@ class AttributeSchemaReconciler:
     # --- converge --------------------------------------------------------------------------
 
     def converge(self, resource: Resource, _client: object) -> Outcome:
-        """Create the attribute if lldap lacks it. An attribute that exists costs no call."""
+        """Add the attribute to lldap if it is missing, and verify that it matches the spec.
+
+        If the cached schema has the attribute, lldap gets no request unless the reconcile-at
+        annotation has a new value.
+        """
         spec = self._spec_if_owner(resource)
         live = self._live(spec)
         if _plan(spec, live) or is_full_reconcile_requested(resource):
@@ -80,7 +85,11 @@ class AttributeSchemaReconciler:
         return self.directory.mirror.attribute(lldap_target(spec.target), spec.attribute_name)
 
     def _spec_if_owner(self, resource: Resource) -> AttributeSchemaSpec:
-        """Return the spec if the object may have its attribute, or raise ReasonedError."""
+        """Parse the spec, and check that this object may manage the attribute.
+
+        Raises ReasonedError if the spec is invalid, if a competing object takes precedence, or if a
+        user attribute and a group attribute of this name would have different types.
+        """
         spec = read_spec(AttributeSchemaSpec, resource)
         holder = self._winner(
             [r for r in self._competitors(resource, spec) if not r.deleting], spec
@@ -95,18 +104,26 @@ class AttributeSchemaReconciler:
         return spec
 
     def _competitors(self, resource: Resource, spec: AttributeSchemaSpec) -> list[Resource]:
-        """List the other objects that declare it, whatever their shape."""
+        """List the other objects with the same target and attribute name, regardless of type."""
         schemas = self.cache.schemas(spec.target, spec.attribute_name)
         return [r for r in schemas if r.uid != resource.uid]
 
     def _winner(self, contenders: list[Resource], spec: AttributeSchemaSpec) -> Resource | None:
-        """Return the owner: an object that declares what lldap has, and then the oldest."""
+        """Return the contender that gets the attribute, or None if there are no contenders.
+
+        Objects whose type and flags match the attribute in lldap come first. The oldest object wins
+        a tie.
+        """
         live = self._live(spec)
         ranked = rank_candidates(contenders, lambda r: live is not None and declares(r, live))
         return next(iter(ranked), None)
 
     def _raise_if_type_conflicts(self, spec: AttributeSchemaSpec) -> None:
-        """Users and groups cannot have attributes of one name and two types in lldap's LDAP."""
+        """Raise if the other target (users or groups) has this attribute with a different type.
+
+        lldap's LDAP interface cannot serve a user attribute and a group attribute that have the
+        same name but different types.
+        """
         other = Target.GROUP if spec.target is Target.USER else Target.USER
         twin = self.directory.mirror.attribute(lldap_target(other), spec.attribute_name)
         if twin is not None and twin.attribute_type != shape_of(spec).attribute_type:
@@ -134,7 +151,10 @@ class AttributeSchemaReconciler:
         )
 
     def _read_again(self, spec: AttributeSchemaSpec) -> AttributeSchema | None:
-        """Read the attribute from lldap, and the one of the same name for the other target."""
+        """Read lldap's schema, and return the declared attribute, or None if lldap lacks it.
+
+        The cache is updated for both the user attribute and the group attribute of this name.
+        """
         schema, mirror = self.directory.client.schema(), self.directory.mirror
         for target in LldapTarget:
             live = schema.of(target).get(spec.attribute_name)
@@ -145,7 +165,11 @@ class AttributeSchemaReconciler:
         return self._live(spec)
 
     def _add(self, resource: Resource, spec: AttributeSchemaSpec) -> AttributeSchema:
-        """Create the attribute. After an error, read whether lldap has it all the same."""
+        """Add the attribute to lldap's schema, and return the attribute.
+
+        If the request fails, the schema is read again. The error is ignored if the attribute exists
+        by then, for example because only the response was lost.
+        """
         target, wanted = lldap_target(spec.target), shape_of(spec)
         drift = self.telemetry.drift(resource)
         drift.differs()
@@ -162,7 +186,8 @@ class AttributeSchemaReconciler:
         drift.repaired()
         reason = EventReason.DRIFT if drift.is_found else EventReason.CREATED
         self.telemetry.events.normal(resource, reason, f"{_label(spec)} was added to lldap")
-        # A newly installed lldap lacks the attribute too, but nobody has deleted it there.
+        # Warn about a deleted attribute only if this is still the same lldap installation. A newly
+        # installed lldap also lacks the attribute, although it was never deleted there.
         if drift.is_found and resource.recorded.get("server") == self.directory.mirror.server_uuid:
             self.telemetry.events.warning(
                 resource,
@@ -180,7 +205,7 @@ class AttributeSchemaReconciler:
         return [change.description for change in self.changes(resource)]
 
     def changes(self, resource: Resource) -> list[Change]:
-        """List what a reconcile would change."""
+        """List the changes that `converge` would make in lldap, without making them."""
         spec = self._spec_if_owner(resource)
         live = self._live(spec)
         if live is not None:
@@ -188,12 +213,15 @@ class AttributeSchemaReconciler:
         return _plan(spec, live)
 
     def deletion_effect(self, resource: Resource) -> Effect:
-        """Keep the attribute unless the spec says Delete, because its values would go with it."""
+        """Return ACCESS if `spec.deletionPolicy` is Delete, and otherwise NONE.
+
+        The attribute is kept by default, because deleting it also deletes all of its values.
+        """
         deletes = resource.spec.get("deletionPolicy") == DeletionPolicy.DELETE
         return Effect.ACCESS if deletes else Effect.NONE
 
     def plan_deletion(self, resource: Resource) -> list[Change]:
-        """List the attribute if `finalize` would delete it, now or once it is unused."""
+        """List the deletion of the attribute if `finalize` would delete it, now or once unused."""
         spec = self._valid_spec(resource)
         if spec is None or self._successor(resource, spec) is not None:
             return []
@@ -207,7 +235,10 @@ class AttributeSchemaReconciler:
         """Do nothing, because an attribute gives no access."""
 
     def finalize(self, resource: Resource) -> None:
-        """Delete the attribute if it is this object's, and nobody uses or claims it."""
+        """Delete the attribute from lldap if this object owns it and the attribute is unused.
+
+        If another object declares the same attribute, that object takes it over instead.
+        """
         spec = self._valid_spec(resource)
         if spec is None:
             return
@@ -227,7 +258,11 @@ class AttributeSchemaReconciler:
             return None
 
     def _successor(self, resource: Resource, spec: AttributeSchemaSpec) -> Resource | None:
-        """Return the object that takes over, which is the oldest that declares the same."""
+        """Return the object that takes over the attribute from the deleted `resource`, or None.
+
+        The successor is the oldest other object that declares an identical attribute and is not
+        being deleted, paused or in dry-run.
+        """
         return self._winner(
             list(filter(can_inherit, self._successor_candidates(resource, spec))), spec
         )
@@ -239,10 +274,11 @@ class AttributeSchemaReconciler:
         return [r for r in competitors if not r.deleting and declares(r, shape_of(spec))]
 
     def _is_owner(self, resource: Resource, spec: AttributeSchemaSpec) -> bool:
-        """Tell whether the attribute belongs to this object.
+        """Return whether this object owns the attribute in lldap.
 
-        Its status says that it was Ready with this lldap, and no other object comes before it. The
-        status alone could be forged.
+        Either this process created the attribute for the object, or `status.server` shows that the
+        object was Ready with this lldap. A status can be forged, so the object must also take
+        precedence over all other objects that declare the attribute.
         """
         made = MadeAttribute(self.directory.mirror.server_uuid)
         was_made = self.pending.get(resource) == made
@@ -253,7 +289,8 @@ class AttributeSchemaReconciler:
     def _delete(self, resource: Resource, spec: AttributeSchemaSpec) -> None:
         if self._live(spec) == shape_of(spec):
             raise_if_successor_suspended(_label(spec), self._successor_candidates(resource, spec))
-            self._raise_if_in_use(spec)  # By the cache, so that waiting costs no call.
+            # Check the cached data first, so that a blocked deletion sends no requests to lldap.
+            self._raise_if_in_use(spec)
             if self._leave_to_recycle_bin(resource, spec):
                 return
         lock = attribute_lock(spec.target, spec.attribute_name)
@@ -273,17 +310,25 @@ class AttributeSchemaReconciler:
 
     def _remove_unused(self, resource: Resource, spec: AttributeSchemaSpec) -> None:
         self.rate_limiter.pass_or_wait(resource, _label(spec))
-        self.directory.refresh()  # somebody may have set a value since the last bulk read
+        # Read all of lldap again, because an account or group may have been given a value for the
+        # attribute since the last read.
+        self.directory.refresh()
         self._raise_if_in_use(spec)
         if not all(map(is_past_delay, self._holding(spec.target, spec.attribute_name))):
-            raise StaleObject  # An entry in the recycle bin has a value after all.
+            # The fresh read found a value on an entry in the recycle bin whose deletion delay is
+            # not over. Reconcile again, so that the attribute is kept until that delay ends.
+            raise StaleObject
         self._remove(resource, spec.target, spec.attribute_name)
 
     def _leave_to_recycle_bin(self, resource: Resource, spec: AttributeSchemaSpec) -> bool:
-        """Let the object go if entries in their delay have values, and tell whether they do.
+        """Leave the attribute's deletion to the recycle bin if needed, and return whether it was.
 
-        Waiting for them would keep a namespace Terminating, so that nobody could restore them.
-        The last of them deletes the attribute when its delay is over.
+        An account or group in the recycle bin must keep its values until its deletion delay is
+        over. The attribute's name is recorded on each such entry that has a value. When the last of
+        these delays ends, `delete_after_delay` deletes the attribute.
+
+        The object's finalizer does not wait for the delays. Waiting would keep a deleted namespace
+        Terminating, and the entries could not be restored by applying their objects again.
         """
         name, ends = spec.attribute_name, []
         for entry in self._holding(spec.target, name):
@@ -307,7 +352,11 @@ class AttributeSchemaReconciler:
         return bool(ends)
 
     def delete_after_delay(self, entry: Entry, name: str) -> None:
-        """Delete an attribute whose object has left that to an entry in the recycle bin."""
+        """Delete the attribute `name`, which was kept for `entry` during its deletion delay.
+
+        `entry` is an account or group in the recycle bin. The attribute stays if an object declares
+        it again, or if any entry with a value is in use or still within its deletion delay.
+        """
         target, state = (
             Target.USER if isinstance(entry, User) else Target.GROUP,
             recycle_state(entry),
@@ -324,7 +373,9 @@ class AttributeSchemaReconciler:
         with self.directory.locks.hold([attribute_lock(target, name)]):
             if state is None or not is_unused():
                 return
-            self.directory.refresh()  # Somebody may have set a value since the last bulk read.
+            # Read all of lldap again, because an account or group may have been given a value for
+            # the attribute since the last read.
+            self.directory.refresh()
             if is_unused():
                 self._remove(deleted_object(entry, state), target, name)
         for each in (r for other in Target for r in self.cache.schemas(other, name)):
@@ -340,7 +391,12 @@ class AttributeSchemaReconciler:
             )
 
     def _holders(self, spec: AttributeSchemaSpec) -> list[str]:
-        """Name what keeps the attribute. The entries in this operator's recycle bin do not."""
+        """Describe the objects, accounts and groups that block the deletion of the attribute.
+
+        An object blocks it by naming the attribute, and an account or group by having a value. An
+        entry in the recycle bin blocks it only if the entry belongs to another operator and its
+        deletion delay is not over.
+        """
         named = self.cache.naming_attribute(spec.target, spec.attribute_name)
         holders = [f"{r.kind} {r.key}" for r in named if not r.deleting]
         for entry in self._holding(spec.target, spec.attribute_name):
@@ -362,7 +418,8 @@ class AttributeSchemaReconciler:
     def _remove(self, resource: Resource, target: Target, name: str) -> None:
         states = ((each, recycle_state(each)) for each in self._holding(target, name))
         losing = [describe_recycled(entry, state) for entry, state in states if state]
-        with contextlib.suppress(NotFound):  # somebody was faster: success
+        # An attribute that is already gone from lldap counts as successfully deleted.
+        with contextlib.suppress(NotFound):
             self.directory.client.delete_attribute(lldap_target(target), name)
         self.directory.mirror.drop_attribute(lldap_target(target), name)
         note = f"attribute {name} of {target}s was deleted in lldap"
@@ -380,7 +437,7 @@ def _label(spec: AttributeSchemaSpec) -> str:
 
 
 def _differences(wanted: AttributeSchema, live: AttributeSchema) -> list[str]:
-    """Say what lldap has and what is declared, for each property that differs."""
+    """Describe each property of the attribute that differs between lldap and the spec."""
     labels = {
         "attributeType": (type_name(live.attribute_type), type_name(wanted.attribute_type)),
         "isList": (_format_bool(live.is_list), _format_bool(wanted.is_list)),
@@ -396,7 +453,7 @@ def _format_bool(flag: bool) -> str:
 
 
 def _list_holders(holders: Iterable[str]) -> str:
-    """Name the first few users of an attribute, for a message."""
+    """Format the first few objects or lldap entries that use an attribute, for an error message."""
     names = list(holders)
     if len(names) == 1:
         return f"{names[0]} has or names"
