@@ -1,4 +1,4 @@
-"""Where `lldap-operator`, `python -m controller` and `kubectl lldap` begin."""
+"""The entry points of `lldap-operator`, `python -m controller` and `kubectl lldap`."""
 
 import signal
 import sys
@@ -6,7 +6,8 @@ from types import FrameType
 
 from controller.commands.table import PLUGIN, PROGRAM
 
-# These end a process too. A command has to remove its key file and its port-forward first.
+# Like SIGTERM and SIGINT, these signals terminate a process by default. They get a handler, so that
+# a command can remove its temporary key file and stop its port-forward before it exits.
 _ENDING = ("HUP", "QUIT", "TRAP", "ABRT", "USR1", "USR2", "ALRM", "VTALRM", "PROF", "XCPU", "SYS")
 _ENDING_ON_LINUX = ("POLL", "PWR", "STKFLT")
 
@@ -14,13 +15,14 @@ _ENDING_ON_LINUX = ("POLL", "PWR", "STKFLT")
 def main(program: str = PROGRAM) -> int:
     """Run the command line and return the exit code.
 
-    Importing a command takes half a second, and the first process of a container ignores a
-    signal that has no handler. So the handlers come first. `run` later installs its own.
+    The signal handlers are installed before the commands are imported. The import takes half a
+    second, and PID 1 of a container would ignore a SIGTERM that arrived without a handler. The
+    `run` command later replaces these handlers with its own.
     """
     _require_posix()
     for number in (signal.SIGTERM, signal.SIGINT, *_other_ending_signals()):
         signal.signal(number, _ended)
-    from controller.commands.cli import main as command_line  # noqa: PLC0415 - see above
+    from controller.commands.cli import main as command_line  # noqa: PLC0415 - slow import
 
     return command_line(program=program)
 
@@ -31,9 +33,12 @@ def plugin() -> int:
 
 
 def complete() -> int:
-    """Answer kubectl, which runs `kubectl_complete-lldap` to complete `kubectl lldap`."""
+    """Print the shell completions for `kubectl lldap`, and return the exit code.
+
+    kubectl runs this function as the program `kubectl_complete-lldap`.
+    """
     _require_posix()
-    from controller.commands.cli import complete as print_completions  # noqa: PLC0415 - see above
+    from controller.commands.cli import complete as print_completions  # noqa: PLC0415 - slow import
 
     print_completions(sys.argv[1:])
     return 0
@@ -46,7 +51,11 @@ def _require_posix() -> None:
 
 
 def _other_ending_signals() -> list[int]:
-    """Leave out the signals that the caller has chosen to ignore, as nohup does."""
+    """Return the terminating signals, besides SIGTERM and SIGINT, that need a clean-up handler.
+
+    Signals that the parent process has set to be ignored, as nohup does with SIGHUP, are left out.
+    The list is empty for the `run` command.
+    """
     if sys.argv[1:2] == ["run"]:
         return []
     numbers = [getattr(signal, f"SIG{name}", 0) for name in (*_ENDING, *_ENDING_ON_LINUX)]
@@ -55,7 +64,10 @@ def _other_ending_signals() -> list[int]:
 
 
 def _ended(number: int, _frame: FrameType | None) -> None:
-    """Exit as a shell expects it. `run` has not begun any work yet, so it exits with 0."""
+    """Handle a terminating signal by exiting with 128 plus its number, as shells expect.
+
+    The `run` command exits with 0 instead, because it uses this handler only before it starts work.
+    """
     # A closing terminal sends two signals, and the second one must not interrupt the clean-up.
     for each in signal.valid_signals():
         if signal.getsignal(each) is _ended:

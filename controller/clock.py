@@ -1,4 +1,4 @@
-"""The path that `controller.process.clock` had in 0.1.0."""
+"""Re-exports `controller.process.clock`, so that imports written for release 0.1.0 still work."""
 
 from controller.process.clock import Clock, SystemClock
 

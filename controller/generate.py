@@ -1,4 +1,4 @@
-"""The path that `controller.commands.generate` had in 0.1.0."""
+"""An alias of `controller.commands.generate`, so that its name from release 0.1.0 still works."""
 
 import sys
 

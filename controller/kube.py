@@ -1,4 +1,7 @@
-"""Path and signature that `controller.kubernetes.client.Kube` had in 0.1.0."""
+"""Keeps the import path and the constructor of `Kube` from release 0.1.0 working.
+
+The operator itself uses `controller.kubernetes.client.Kube`.
+"""
 
 from controller.harness import Object
 from controller.kubernetes import client
@@ -10,7 +13,7 @@ __all__ = ["GROUP_PATH", "Kube"]
 
 
 class Kube(client.Kube):
-    """Notes its writes in `own_writes` too."""
+    """A Kubernetes client that also records each object that it writes in `own_writes`."""
 
     def __init__(self, rest: RestClient, own_writes: OwnWrites) -> None:
         super().__init__(rest)

@@ -1,4 +1,7 @@
-"""Starts the lldap operator's parts, in order, on the runner that any operator can use."""
+"""Starts the operator's HTTP servers, informers, leader election and workers, in that order.
+
+The threads and the shutdown are managed by `Runner`, which is not specific to lldap.
+"""
 
 import logging
 from collections.abc import Callable, Mapping, Sequence
@@ -20,7 +23,9 @@ __all__ = ["STOP_SECONDS", "Checks", "Manager", "Process", "Stop", "lacks_crd_or
 
 _LOG = logging.getLogger("controller.manager")
 
-PATIENCE_SECONDS = 5.0  # with a kind that is not served: a new CRD takes two seconds
+# How long the start waits for a kind whose CRD or RBAC permission is missing, before it continues
+# without that kind. The API server needs about two seconds to serve a newly created CRD.
+PATIENCE_SECONDS = 5.0
 
 _NOT_TO_BE_HAD = {StatusKind.UNKNOWN_RESOURCE, StatusKind.FORBIDDEN}
 
@@ -29,11 +34,12 @@ Checks = Mapping[str, Check]
 
 @dataclass(frozen=True, kw_only=True)
 class Process:
-    """What a manager runs.
+    """The components and callbacks that a `Manager` needs to run the operator.
 
-    `serve` makes the servers of metrics and probes, given the checks of liveness and readiness,
-    and may raise ConfigError; `make_operator` is given the cluster's id. `close_lldap` and
-    `close_api` refuse new calls and may be called twice.
+    `serve` takes the liveness and readiness checks, and returns the HTTP servers for metrics and
+    probes. It may raise ConfigError. `make_operator` takes the cluster's id and builds the
+    operator. `close_lldap` and `close_api` make the clients of lldap and of the API server refuse
+    new requests. Calling either of them twice must be safe.
     """
 
     cluster: ClusterId
@@ -48,12 +54,13 @@ class Process:
 
 
 class Manager:
-    """Runs one operator in its own threads, from its start to its end.
+    """Runs the threads of one operator replica, from start-up to shutdown.
 
-    Start: metrics and probes, the cluster's id, informers, election; then, as leader, the gate
-    with the mirror of lldap and the workers. A standby has warm informers and leaves lldap alone.
+    Every replica serves metrics and probes, reads the cluster's id, starts the informers, and joins
+    the leader election. Only the leader then connects to lldap and starts the workers. A standby
+    replica keeps its informer caches filled, and sends no requests to lldap.
 
-    `run`: one thread, once. The checks: any thread.
+    Call `run` once, from one thread. The liveness and readiness checks are thread-safe.
     """
 
     def __init__(self, process: Process, stop: Stop) -> None:
@@ -71,11 +78,14 @@ class Manager:
     # --- checks ----------------------------------------------------------------------------
 
     def liveness(self) -> dict[str, Check]:
-        """Checks of what a new start mends."""
+        """Return the liveness checks, which detect failures that a restart of the pod can fix."""
         return self._runner.liveness()
 
     def readiness(self) -> dict[str, Check]:
-        """Checks of what the operator needs to see its objects; lldap is not among them."""
+        """Return the readiness checks, which cover the cluster's id and each informer's first list.
+
+        lldap is not checked, so the pod stays ready while lldap is down.
+        """
         names = [*(kind.plural for kind in KINDS), SECRETS]
         return {
             "cluster": self._process.cluster.check,
@@ -93,9 +103,10 @@ class Manager:
     # --- start -----------------------------------------------------------------------------
 
     def run(self) -> int:
-        """Work until `stop` wants the end; the exit code: 0, or 1 if something went wrong.
+        """Run the operator until a stop is requested, and return the exit code.
 
-        Raises ConfigError if the configuration turns out to be of no use.
+        The exit code is 1 if the Lease was lost or a thread died, and otherwise 0. Raises
+        ConfigError if the start reveals a configuration error, such as an unreadable cluster id.
         """
         code = self._runner.run(self._start)
         if self._process.cluster.mistake is not None:
@@ -103,7 +114,11 @@ class Manager:
         return code
 
     def _start(self) -> bool:
-        """Every phase begins when the one before it is done; False if one is not to end well."""
+        """Run the start-up phases in order, and return whether the workers were started.
+
+        The start is abandoned if a stop is requested, a thread dies, or reading the cluster's id is
+        forbidden.
+        """
         process, runner = self._process, self._runner
         for server in process.serve(self.liveness(), self.readiness()):
             runner.serve(server)
@@ -125,7 +140,11 @@ class Manager:
         return True
 
     def _has_listed(self, operator: Operator, patience: float) -> bool:
-        """Every kind was listed, or cannot be had: then the others go on without it."""
+        """Return whether the informers have listed enough for the start to continue.
+
+        Normally every kind must be listed. After the monotonic time `patience`, a kind whose CRD or
+        RBAC permission is missing is skipped, so that the other kinds can be reconciled.
+        """
         if operator.has_synced():
             return True
         if self._process.clock.monotonic() < patience:
@@ -147,6 +166,9 @@ class Manager:
 
 
 def lacks_crd_or_permission(reflector: Reflector) -> bool:
-    """No CRD, or no right: that may take for ever; everything else passes."""
+    """Return whether the reflector last failed because a CRD or an RBAC permission is missing.
+
+    Unlike a temporary error, such a failure can last until a person fixes the installation.
+    """
     error = reflector.last_error
     return isinstance(error, StatusError) and error.kind in _NOT_TO_BE_HAD

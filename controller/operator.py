@@ -1,4 +1,4 @@
-"""Puts the parts of one operator together."""
+"""Builds the operator's informers, queues, reconcilers and lldap client, and connects them."""
 
 import logging
 import math
@@ -72,12 +72,13 @@ from lldap.serverkey import ServerKey
 _LOG = logging.getLogger("controller.operator")
 
 SECRETS = "secrets"
-WAITED_SECONDS = 0.5  # after lldap is back, until those that waited for it are tried again
+# When lldap recovers from an outage, the objects that waited for it are retried after this delay.
+WAITED_SECONDS = 0.5
 
 
 @dataclass(frozen=True, kw_only=True)
 class Dependencies:
-    """What the operator is made of and does not make itself."""
+    """The clients, settings and clock that the caller passes to `Operator`."""
 
     settings: Settings
     rest: RestClient
@@ -95,14 +96,15 @@ class Dependencies:
     poll_seconds: float = 15.0
     new_password: Callable[[], str] = strong_password
     client: Client | None = None
-    """Instead of one for `session`."""
+    """The lldap client to use. If it is None, the operator builds a client from `session`."""
 
 
 class Operator:
-    """Makes and holds the parts; starts nothing.
+    """Builds and holds the operator's components, without starting any thread.
 
-    `informers`, `gate` and `pool` have the steps; a manager gives each a thread, a test calls them
-    in turn.
+    The work is done by the `step` methods of the informers, of `gate` (the circuit breaker for
+    lldap) and of `pool` (the workers). `Manager` calls these methods from threads. Tests call them
+    directly, one after another.
     """
 
     def __init__(self, deps: Dependencies) -> None:
@@ -192,7 +194,10 @@ class Operator:
         transform: Transform,
         indexers: Mapping[str, IndexFunction] | None = None,
     ) -> SharedInformer:
-        """An informer for the objects `name` under `path`. Of Secrets it reads metadata only."""
+        """Build an informer for the resource with the plural `name` under the API path `path`.
+
+        The informer for Secrets requests only their metadata.
+        """
         deps = self._deps
         watched = deps.settings.namespaces
 
@@ -217,11 +222,11 @@ class Operator:
 
     @property
     def all_informers(self) -> Sequence[SharedInformer]:
-        """The four kinds' and the Secrets'."""
+        """The informers of the operator's four kinds, and the informer of Secrets."""
         return [*self.informers.values(), self.secrets]
 
     def has_synced(self) -> bool:
-        """Whether every handler was told of the first lists."""
+        """Return whether every event handler has received its informer's initial list."""
         return all(
             registration.has_synced()
             for informer in self.all_informers
@@ -237,7 +242,9 @@ class Operator:
             add_object_classes(deps.settings, client)
             try:
                 server_key.refresh()
-            except LldapError as error:  # All but passwords works without the paths of OPAQUE.
+            except LldapError as error:
+                # Checking the key uses lldap's endpoints for OPAQUE, its password protocol. Only
+                # passwords depend on these endpoints, so a failure must not stop other work.
                 _LOG.warning("lldap's key was not checked: %s", explain_probe(error).message)
 
         handler = DifferenceHandler(
@@ -265,7 +272,11 @@ class Operator:
         )
 
     def _report_outage(self) -> float:
-        """Have the object of lldap_admin say why lldap cannot be used. `doctor` reads it there."""
+        """Enqueue the LldapGroup of lldap_admin when an outage of lldap has a new message.
+
+        The reconcile writes that message into the LldapGroup's status, where the `doctor` command
+        reads it.
+        """
         outage, reported = self.gate.outage, self._reported_outage
         self._reported_outage = outage
         if outage and outage != reported:
@@ -273,18 +284,22 @@ class Operator:
         return math.inf
 
     def _gate_opened(self, waiting: Collection[WorkKey]) -> None:
-        """Reconcile every object, those that waited for lldap half a second later.
+        """Enqueue every object, now that lldap is usable.
 
-        One of them may be what closed the gate, and would close it again before others had a turn.
+        The objects in `waiting`, which were blocked by the outage, are enqueued after a short
+        delay. One of their requests may have tripped the circuit breaker. Without the delay, that
+        request could trip it again before any other object was reconciled.
         """
         for kind, key in waiting:
             self.queues[kind].add_after(key, WAITED_SECONDS, PRIORITY_WAITED)
         self.compare_all(but=waiting)
 
     def compare_all(self, but: Collection[WorkKey] = ()) -> None:
-        """Reconcile every object but these, after the changes that people made.
+        """Enqueue all objects except the keys in `but`, and all entries in the recycle bin.
 
-        This also creates the virtual groups that are missing.
+        The priority is low, so that objects which people have just changed are reconciled first.
+        The keys of the LldapGroups for lldap's built-in groups are always enqueued, so that a
+        missing LldapGroup is created.
         """
         for key in virtual_groups(self.settings):
             self.queues.add(LLDAP_GROUP.kind, key, PRIORITY_LISTED)
@@ -295,24 +310,28 @@ class Operator:
             self.reconcilers.sweeper.bin.enqueue(entry, PRIORITY_WAITED)
 
     def _served(self) -> Iterator[Resource]:
-        """The objects that concern this instance."""
+        """Yield the objects whose label or `status.instance` assigns them to this instance."""
         for kind in KINDS:
             for resource in self.cache.all(kind):
                 if service(resource, self.settings.instance) is not Service.FOREIGN:
                     yield resource
 
     def empty_namespaces(self) -> list[str]:
-        """Watched ones without objects. The operator may not ask whether they exist."""
+        """Return the namespaces in WATCH_NAMESPACES that contain no object of this instance.
+
+        Such a name may be misspelled. The operator has no permission to check whether the namespace
+        exists.
+        """
         named = (self.settings.namespaces or frozenset()) - {self.settings.virtual_group_namespace}
         return sorted(named and named.difference(each.namespace for each in self._served()))
 
     def is_untouched(self) -> bool:
-        """Whether no operator has written any status here."""
+        """Return whether no cached object has a status, as in a new installation."""
         cache = self.cache
         return not any(resource.recorded for kind in KINDS for resource in cache.all(kind))
 
     def states(self) -> dict[tuple[str, str, str], int]:
-        """How many objects there are by kind, status of Ready and reason. For metrics."""
+        """Count the objects by kind and by the status and reason of Ready, for metrics."""
         return Counter(
             (resource.kind, str(ready.get("status", "Unknown")), str(ready.get("reason", "")))
             for resource in self._served()
@@ -338,7 +357,7 @@ class Operator:
         self.secrets.add_handler(SecretHandler(cache, self.queues))
 
     def _forget(self, kind: str, obj: Object) -> None:
-        """Drop what is kept in memory for an object that is gone."""
+        """Drop the in-memory state of an object that has been removed from the informer cache."""
         gone = Resource(obj)
         self.rate_limiter.forget(gone.namespace, gone.uid)
         self.reconcilers.forget(gone.uid)
@@ -370,7 +389,7 @@ class Operator:
         return Harness(config)
 
     def _reconcile_functions(self) -> dict[str, Reconcile]:
-        """What the workers call, by kind."""
+        """Return, for each kind, the function that a worker calls to reconcile a key."""
         choose, ensure = self.reconcilers.choose, self.reconcilers.built_in_group.ensure
         dispatcher = Dispatcher(
             self._harness(),

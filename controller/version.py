@@ -1,3 +1,3 @@
-"""The one place that says which release this is."""
+"""The version number of this release of the operator."""
 
 VERSION = "0.7.0"

@@ -58,7 +58,7 @@ class Reconcilers:
     def _build_sweeper(
         self, deps: SharedDependencies, entry: EntryDependencies, access: AccessDependencies
     ) -> BinSweeper:
-        """Build what locks out and deletes entries of the recycle bin, from parts of each kind."""
+        """Build the sweeper, which locks out and deletes the lldap entries in the recycle bin."""
         lock_out = BinLockOut(
             bin=entry.deletion.bin,
             directory=deps.directory,
@@ -90,12 +90,12 @@ class Reconcilers:
         )
 
     def choose(self, resource: Resource) -> Handler[object]:
-        """Return the reconciler of an object."""
+        """Return the handler for the object's kind, or the special handler for a built-in group."""
         if resource.kind == self.group.kind.kind and resource.key in self._built_in_keys:
             return self.built_in_group
         return self._by_kind[resource.kind]
 
     def forget(self, uid: str) -> None:
-        """Drop what is kept in memory for an object that is gone or has another instance."""
+        """Drop the in-memory state of an object that was deleted or belongs to another instance."""
         for each in self._memories:
             each.forget(uid)

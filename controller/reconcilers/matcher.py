@@ -1,7 +1,8 @@
-"""Matches the names in a membership to user and group objects, without a client and without I/O.
+"""Finds the LldapUser and the LldapGroup that an LldapMembership names, without any I/O.
 
-A match needs the same namespace, the same instance, and the name as lldap compares it. The caller,
-`membership/resolver.py`, builds the candidates and handles sharing across namespaces.
+A candidate matches if it has the same namespace, operator instance and name. Names are normalized
+as in lldap before they are compared. The caller, `membership/resolver.py`, builds the candidates
+and handles sharing across namespaces.
 """
 
 from collections.abc import Callable, Iterable
@@ -13,7 +14,7 @@ from lldap.names import group_key, user_key
 
 @dataclass(frozen=True, slots=True)
 class MembershipReference:
-    """What a membership says."""
+    """The user and group names in an LldapMembership, with its namespace and operator instance."""
 
     namespace: str
     instance: str
@@ -23,7 +24,7 @@ class MembershipReference:
 
 @dataclass(frozen=True, slots=True)
 class UserCandidate:
-    """A user object that may be meant."""
+    """An LldapUser that the user name in an LldapMembership may refer to."""
 
     namespace: str
     instance: str
@@ -32,7 +33,7 @@ class UserCandidate:
 
 @dataclass(frozen=True, slots=True)
 class GroupCandidate:
-    """A group object that may be meant."""
+    """An LldapGroup that the group name in an LldapMembership may refer to."""
 
     namespace: str
     instance: str
@@ -40,15 +41,15 @@ class GroupCandidate:
 
 
 class MembershipValidationError(Exception):
-    """A name of the membership stands for nothing."""
+    """The user name or the group name in an LldapMembership matches no object."""
 
 
 class UserNotFound(MembershipValidationError):  # noqa: N818 - also the reason of a condition
-    """No user object of that name."""
+    """No LldapUser matches the user name in the LldapMembership."""
 
 
 class GroupNotFound(MembershipValidationError):  # noqa: N818 - also the reason of a condition
-    """No group object of that name."""
+    """No LldapGroup matches the group name in the LldapMembership."""
 
 
 def validate_membership_references(
@@ -56,12 +57,15 @@ def validate_membership_references(
     users: Iterable[UserCandidate],
     groups: Iterable[GroupCandidate],
 ) -> tuple[UserCandidate, GroupCandidate]:
-    """The two that are meant; raises UserNotFound or GroupNotFound, the user's first."""
+    """Return the user and the group that `reference` names.
+
+    Raises UserNotFound or GroupNotFound. If both are missing, the error is UserNotFound.
+    """
     return match_user(reference, users), match_group(reference, groups)
 
 
 def match_user(reference: MembershipReference, users: Iterable[UserCandidate]) -> UserCandidate:
-    """The user that is meant, or UserNotFound."""
+    """Return the first of `users` that matches `reference`, or raise UserNotFound."""
     wanted = user_key(reference.user_name)
     found = _first(reference, users, lambda user: user_key(user.username) == wanted)
     if found is None:
@@ -70,7 +74,7 @@ def match_user(reference: MembershipReference, users: Iterable[UserCandidate]) -
 
 
 def match_group(reference: MembershipReference, groups: Iterable[GroupCandidate]) -> GroupCandidate:
-    """The group that is meant, or GroupNotFound."""
+    """Return the first of `groups` that matches `reference`, or raise GroupNotFound."""
     wanted = group_key(reference.group_name)
     found = _first(reference, groups, lambda group: group_key(group.display_name) == wanted)
     if found is None:

@@ -1,4 +1,4 @@
-"""The path that `controller.reconcilers.membership.resolver` had in 0.2.0."""
+"""Re-exports `membership.resolver`, so that imports written for release 0.2.0 still work."""
 
 from controller.access.cacheview import CacheView
 from controller.harness import Resource
@@ -31,5 +31,5 @@ __all__ = [
 def resolve(
     declared: CacheView, asker: Resource, user_name: str, group_name: str
 ) -> tuple[User, Group]:
-    """Call `membership.resolver.resolve`, keeping the argument names that were released."""
+    """Call `membership.resolver.resolve`, accepting the argument names of release 0.2.0."""
     return resolver.resolve(declared, asker, user_name, group_name)
