@@ -1,7 +1,20 @@
-"""A toolkit for Kubernetes operators: one lifecycle, for any kind and any external system.
+"""A toolkit for Kubernetes operators that manage state in an external system.
 
-Give `Harness` a `HarnessConfig`, and call `run` with an object and the `Handler` of its kind.
-`lifecycle.py` has the steps in their order. Nothing that is exported here knows lldap.
+Every such operator needs finalizers, deletion, pause, dry-run, retries, conditions and events. This
+package implements them once, for any kind. Its exports do not depend on lldap.
+
+- The *harness* (`Harness`) takes one object through the steps of a reconcile.
+- A *handler* (`Handler`) holds the code for one kind, such as creating or deleting an account.
+- The *taxonomy* (`Taxonomy`) maps the reason of a failure to the way in which it is retried.
+
+For example, a person creates an LldapUser. A worker calls `Harness.run` with that object and the
+handler for users. The harness adds the finalizer and calls the handler's `converge`, which creates
+the account. The harness then sets Ready to True, and returns a `Result` with the time of the next
+reconcile. If `converge` raises a `ReasonedError` instead, the harness sets Ready to False, records
+a Warning event, and looks up the retry in the taxonomy.
+
+Read `lifecycle.py` first. The modules `explain`, `handler`, `harness`, `reasons` and `reconciler`
+exist so that imports written for version 0.1.0 keep working.
 """
 
 from controller.harness.client import ObjectClient

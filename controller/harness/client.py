@@ -1,4 +1,4 @@
-"""Requests to the API server for the single objects of an operator's own kinds."""
+"""Reads and writes an operator's custom objects on the API server."""
 
 import threading
 from collections import deque
@@ -10,7 +10,11 @@ from controller.harness.resource import Object, Resource
 from informers import ApiFailure, PatchType, RestClient, UnexpectedAnswer
 
 PAGE_SIZE = 500
-KEPT = 1000  # versions; an event follows its write within a second or so
+KEPT = 1000
+"""How many resourceVersions of recent writes to remember.
+
+A short history is enough, because the watch event of a write arrives within about a second.
+"""
 
 
 def path_segment(text: str) -> str:
@@ -19,7 +23,7 @@ def path_segment(text: str) -> str:
 
 
 def require_object(answer: Object) -> Object:
-    """Return the answer if it is an object; raise UnexpectedAnswer otherwise."""
+    """Return the response, or raise UnexpectedAnswer if it lacks a uid or a resourceVersion."""
     metadata = answer.get("metadata")
     if isinstance(metadata, dict) and metadata.get("uid") and metadata.get("resourceVersion"):
         return answer
@@ -27,10 +31,13 @@ def require_object(answer: Object) -> Object:
 
 
 class ObjectClient:
-    """Reads and writes single objects, without retries. Thread-safe.
+    """A thread-safe client for an operator's custom objects. It does not retry requests.
 
-    All methods raise the errors of the REST client, and UnexpectedAnswer if the answer is not an
-    object.
+    The client remembers the resourceVersions of its recent writes, so that callers can recognise
+    the operator's own watch events and outdated copies in the informer cache.
+
+    Requests raise the errors of the REST client. Methods that return objects also raise
+    UnexpectedAnswer if the response is not a Kubernetes object.
     """
 
     def __init__(
@@ -42,35 +49,44 @@ class ObjectClient:
         field_manager: str,
         condition_types: Collection[str] | None = None,
     ) -> None:
-        """Take the plural of each kind. Give `condition_types` if others write conditions too."""
+        """Create a client for the kinds in `plurals`, which maps each kind to its plural name.
+
+        If other controllers also write conditions on these objects, list this operator's condition
+        types in `condition_types`. None means that all conditions belong to this operator.
+        """
         self.condition_types = condition_types
         self._rest = rest
         self._api_version = api_version
         self._plurals = plurals
         self._manager = field_manager
         self._query = [("fieldManager", field_manager)]
-        self._versions: deque[str] = deque(maxlen=KEPT)  # of our last writes, newest first
-        self._replaced: deque[str] = deque(maxlen=KEPT)  # by our last writes of a status
-        self._in_doubt: deque[str] = deque(maxlen=KEPT)  # after a write of a status that failed
-        self._lock = threading.Lock()  # guards _unanswered
-        # By the uid of each object that is being written: what `unless_wrote` was given meanwhile.
+        # These are the resourceVersions that this client's recent writes produced, newest first.
+        self._versions: deque[str] = deque(maxlen=KEPT)
+        # These resourceVersions are outdated, because this client wrote a status on top of them.
+        self._replaced: deque[str] = deque(maxlen=KEPT)
+        # A status write on top of these resourceVersions failed, but may have been stored anyway.
+        self._in_doubt: deque[str] = deque(maxlen=KEPT)
+        # This lock guards `_unanswered`.
+        self._lock = threading.Lock()
+        # This maps the uid of each object with a write in flight to the `unless_wrote` calls that
+        # are postponed until the write ends.
         self._unanswered: dict[str, list[tuple[Object, Callable[[], None]]]] = {}
 
     def path(self, kind: str, namespace: str, name: str = "") -> str:
-        """Return the path of an object or, without `name`, of all objects."""
+        """Return the API path of an object, or of its collection if `name` is empty."""
         scope = f"/namespaces/{path_segment(namespace)}" if namespace else ""
         base = f"/apis/{self._api_version}{scope}/{self._plurals[kind]}"
         return f"{base}/{path_segment(name)}" if name else base
 
     def get(self, kind: str, namespace: str, name: str) -> Object:
-        """Read one of our objects from the API server, not from the cache."""
+        """Read an object from the API server, bypassing the informer cache."""
         answer = require_object(self._rest.get(self.path(kind, namespace, name)))
         with suppress(ValueError):
             self._in_doubt.remove(answer["metadata"]["resourceVersion"])
         return answer
 
     def objects(self, kind: str, namespace: str, selector: str = "") -> list[Object]:
-        """Read all objects of one of our kinds in a namespace from the API server."""
+        """List the objects of one kind in a namespace, bypassing the informer cache."""
         return list(self.iter_objects(kind, namespace, selector))
 
     def iter_objects(self, kind: str, namespace: str, selector: str = "") -> Iterator[Object]:
@@ -90,10 +106,11 @@ class ObjectClient:
             query["continue"] = token
 
     def apply_status(self, resource: Resource, status: Object | None) -> Object:
-        """Apply our status; None removes all of our fields.
+        """Write the status by server-side apply. None removes this operator's status fields.
 
-        The resourceVersion prevents a late write to a new object of the same name, as the server
-        ignores the uid here.
+        The request carries the resourceVersion, so that a late write cannot reach a new object with
+        the same name. The uid cannot serve that purpose, because the API server ignores it in this
+        request.
         """
         body: Object = {
             "apiVersion": self._api_version,
@@ -119,15 +136,21 @@ class ObjectClient:
         return answer
 
     def has_replaced(self, resource: Resource) -> bool:
-        """Tell whether one of our last writes has replaced the status of this version."""
+        """Return whether `resource` is outdated because this client has written a newer status."""
         return resource.resource_version in self._replaced
 
     def may_have_replaced(self, resource: Resource) -> bool:
-        """Tell whether a write of this version's status failed, and may be stored all the same."""
+        """Return whether a status write for this version failed, but may have been stored anyway.
+
+        For example, the API server may have stored the status although its response was lost.
+        """
         return resource.resource_version in self._in_doubt
 
     def json_patch(self, resource: Resource, operations: list[Object]) -> Object:
-        """Patch metadata or spec. `operations` should test the values they depend on."""
+        """Apply a JSON patch to the object's metadata or spec.
+
+        `operations` should include a `test` operation for each value that the patch depends on.
+        """
         path = self.path(resource.kind, resource.namespace, resource.name)
         with self._writing(resource):
             return self._written(
@@ -137,19 +160,19 @@ class ObjectClient:
             )
 
     def apply(self, kind: str, namespace: str, name: str, body: Object) -> Object:
-        """Apply one of our objects on the server side, with force."""
+        """Write an object by server-side apply, forcing ownership of conflicting fields."""
         return self._apply(self.path(kind, namespace, name), body)
 
     def create(self, kind: str, namespace: str, body: Object) -> Object:
-        """Create an object of ours."""
+        """Create an object, and return it as the API server stored it."""
         return self._written(self._rest.post(self.path(kind, namespace), body, query=self._query))
 
     def admit(self, kind: str, namespace: str, body: Object) -> None:
-        """Raise what `create` would raise, and store nothing."""
+        """Check with a server-side dry run that the object can be created. Raise like `create`."""
         self._rest.post(self.path(kind, namespace), body, query=[*self._query, ("dryRun", "All")])
 
     def delete(self, resource: Resource) -> None:
-        """Delete this object, but no other one with its name."""
+        """Delete the object. A uid precondition protects a newer object with the same name."""
         path = self.path(resource.kind, resource.namespace, resource.name)
         self._rest.delete(path, {"preconditions": {"uid": resource.uid}})
 
@@ -165,16 +188,19 @@ class ObjectClient:
         return answer
 
     def wrote(self, obj: Object) -> bool:
-        """Tell whether this version is one of our last writes.
+        """Return whether one of this client's recent writes produced this version of the object.
 
-        An event can come before its answer.
+        A watch event can arrive before the response to the write, and the result is then still
+        False. `unless_wrote` handles that race.
         """
         return obj["metadata"]["resourceVersion"] in self._versions
 
     def unless_wrote(self, obj: Object, action: Callable[[], None]) -> None:
-        """Call `action` unless this version is one of our last writes.
+        """Call `action`, unless one of this client's recent writes produced this version of `obj`.
 
-        While a write of the object is under way, the writing thread decides that when it ends.
+        While a status write or JSON patch of the object is in flight, its new resourceVersion is
+        not known yet. In that case this method returns at once, and the writing thread makes the
+        check and calls `action` when the write has ended.
         """
         with self._lock:
             if (waiting := self._unanswered.get(obj["metadata"]["uid"])) is not None:

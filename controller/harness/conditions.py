@@ -1,4 +1,4 @@
-"""The conditions in a status, and the length of their messages."""
+"""Reads and sets status conditions, and limits the length of their messages."""
 
 import datetime
 import math
@@ -18,38 +18,50 @@ Condition = dict[str, Any]
 Now = Callable[[], datetime.datetime]
 
 _CUT = "…"
-_SENTENCES = 256  # bytes: what is shorter is a word or a quotation, and keeps its beginning
+_SENTENCES = 256
+"""The smallest limit, in bytes, at which `bounded` keeps the end of a text too.
+
+Smaller limits are used for names and quotations, of which only the beginning is kept.
+"""
 _QUOTED_BYTES = 240
 _QUOTATION = re.compile(r"“([^”]*)”?")
-# What differs from one answer to the next: a number, a moment, an id, an address in memory.
+# This matches words that can differ between two responses with the same error, such as numbers,
+# timestamps, ids and memory addresses.
 _VARYING = re.compile(r"\S*(?:\d|[0-9a-f]{8})\S*", re.IGNORECASE)
-_COMPARED = 100  # characters of a quotation: where a server's text was cut depends on its ids
-# What can steer a terminal, begin a line or reverse the direction of text.
+_COMPARED = 100
+"""How many characters of a quotation `same_words` compares.
+
+The end is ignored, because the point at which a long quotation was cut depends on the length of the
+ids in it.
+"""
+# These characters can control a terminal, start a new line or reverse the direction of text.
 CONTROL_CHARACTERS: Final = re.compile(r"[\x00-\x1f\x7f-\x9f\u2028-\u202e\u2066-\u2069]")
 
 
 class StatusObject(Protocol):
-    """Has a draft `status` to write, and the `generation` of its spec."""
+    """An object on which conditions can be set. `status` is the status that will be written."""
 
     status: Object
 
     @property
     def generation(self) -> int:
-        """Return the generation that the draft was computed from."""
+        """The `metadata.generation` from which `status` was computed."""
         ...
 
 
 def escape_controls(text: str) -> str:
-    """Return `text` on one line, with control characters written as Python escapes them."""
+    """Return `text` on one line, with control characters replaced by Python escape sequences."""
     return CONTROL_CHARACTERS.sub(lambda found: ascii(found[0])[1:-1], text)
 
 
 def bounded(text: str, limit: int = MAX_CONDITION_MESSAGE_BYTES) -> str:
-    """Return `text` in at most `limit` bytes of UTF-8, with control characters escaped.
+    """Return `text` cut to at most `limit` bytes of UTF-8, with control characters escaped.
 
-    A long message loses its middle: it begins with what it is about and ends with what to do.
+    A long message is cut in the middle, because its beginning names the object and its end says
+    what to do. With a limit below 256 bytes, the text is cut at the end instead.
     """
-    encoded = escape_controls(text).encode(errors="replace")  # a lone surrogate has no encoding
+    # Encoding errors are replaced, because a lone surrogate cannot be encoded as UTF-8.
+    encoded = escape_controls(text).encode(errors="replace")
     if len(encoded) <= limit:
         return encoded.decode()
     last = limit // 3 if limit >= _SENTENCES else 0
@@ -58,17 +70,17 @@ def bounded(text: str, limit: int = MAX_CONDITION_MESSAGE_BYTES) -> str:
 
 
 def quoted(text: str) -> str:
-    """Put a server's words into quotation marks that nothing else uses.
+    """Wrap text from a server in curly quotation marks, for use in a message.
 
-    `same_words` ignores ids and times in there. A long text is cut, so that the message still has
-    room for what to do.
+    `same_words` ignores ids and timestamps between these marks. A long text is cut, so that the
+    surrounding message still has room to say what to do.
     """
     plain = text.replace("“", '"').replace("”", '"').strip()
     return f"“{bounded(plain, _QUOTED_BYTES)}”"
 
 
 def same_words(one: str, other: str) -> bool:
-    """Tell whether two messages say the same, apart from ids and numbers in quoted texts."""
+    """Return whether two messages are equal, ignoring ids and numbers inside `quoted` text."""
     return one == other or _QUOTATION.sub(_gist, one) == _QUOTATION.sub(_gist, other)
 
 
@@ -96,10 +108,11 @@ def timestamp(when: datetime.datetime) -> str:
 
 
 def seconds_since(text: object, now: Now) -> float:
-    """Return the seconds since a `timestamp`, or infinity if the text is no time."""
+    """Return the seconds since the timestamp `text`, or infinity if it cannot be parsed."""
     try:
         return (now() - datetime.datetime.fromisoformat(str(text))).total_seconds()
-    except (ValueError, TypeError):  # no time, or one without a zone
+    # ValueError means that the text is not a timestamp, and TypeError that it has no time zone.
+    except (ValueError, TypeError):
         return math.inf
 
 
@@ -113,11 +126,13 @@ def set_condition(
     now: Now,
     generation: int | None = None,
 ) -> None:
-    """Set one condition. lastTransitionTime changes only when the status does.
+    """Set the condition of type `kind` in `obj.status`.
 
-    `generation` is what was reconciled, by default that of the object. A message that says the same
-    as the old one is not replaced. The list is replaced, not changed, because the informer's cache
-    may share it.
+    lastTransitionTime changes only when the condition's status does. `generation` becomes the
+    observedGeneration, and defaults to the object's generation. The old message is kept if the new
+    one differs only in quoted ids or numbers, which avoids a status write for each retry.
+
+    The list of conditions is replaced rather than edited, because the informer cache may share it.
     """
     old = find(obj.status, kind)
     since = old.get("lastTransitionTime") if old and old.get("status") == value else None
@@ -147,7 +162,7 @@ def remove_condition(obj: StatusObject, kind: str) -> None:
 
 
 def ready_true(obj: StatusObject, reason: str, message: str, *, now: Now) -> None:
-    """Set Ready to True. Call it only after the state was seen to be what the object asks for."""
+    """Set Ready to True. Call this only once the external state is verified to match the spec."""
     set_condition(obj, READY, "True", reason, message, now=now)
 
 
@@ -157,12 +172,18 @@ def ready_false(obj: StatusObject, reason: str, message: str, *, now: Now) -> No
 
 
 def mark_degraded(obj: StatusObject, kind: str, reason: str, message: str, *, now: Now) -> None:
-    """Show a terminal failure in the condition of type `kind`; `remove_condition` ends it."""
+    """Set the condition of type `kind` to True, to report a terminal failure.
+
+    Call `remove_condition` when the failure is over.
+    """
     set_condition(obj, kind, "True", reason, message, now=now)
 
 
 def is_ready(obj: Object | Resource) -> bool:
-    """Tell whether Ready is True for the current generation. A Resource's draft status counts."""
+    """Return whether Ready is True for the object's current generation.
+
+    For a Resource, this reads `Resource.status`, which includes changes that are not written yet.
+    """
     if isinstance(obj, Resource):
         obj = {"metadata": obj.metadata, "status": obj.status}
     ready = find(obj.get("status") or {}, READY)

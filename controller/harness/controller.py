@@ -1,4 +1,4 @@
-"""Connects an informer to the harness: which keys are queued, and the workers that take them."""
+"""Connects informers to a work queue, and runs the workers that reconcile the queued keys."""
 
 import logging
 from collections.abc import Callable, Iterable
@@ -21,15 +21,16 @@ from workqueue import (
 
 _LOG = logging.getLogger(__name__)
 
-_SYNC_SECONDS = 0.05  # between two looks whether the watched informers have listed
+_SYNC_SECONDS = 0.05
+"""How often a worker checks whether the watched informers have finished their initial list."""
 
 MapFunction = Callable[[Object], Iterable[str]]
-"""The keys to reconcile when this object has changed."""
+"""A function that maps a changed object to the keys of the objects to reconcile."""
 
 
 @dataclass(frozen=True, slots=True)
 class ControllerTuning:
-    """Sets workers and back-off for all controllers of an operator. Delays are in seconds."""
+    """The number of workers of a controller, and the bounds of its retry back-off in seconds."""
 
     max_concurrent_reconciles: int = 1
     base_delay: float = 0.005
@@ -38,16 +39,16 @@ class ControllerTuning:
 
 @dataclass(frozen=True, slots=True)
 class ControllerOptions:
-    """Holds the workers and the rate limiter of one controller."""
+    """The number of workers and the work queue's rate limiter for one controller."""
 
     max_concurrent_reconciles: int
     rate_limiter: RateLimiter[str]
 
 
 def controller_options(tuning: ControllerTuning | None = None) -> ControllerOptions:
-    """Return options with an exponential back-off.
+    """Build controller options with an exponential back-off from `tuning`.
 
-    Raises ValueError for numbers that cannot work.
+    Raises ValueError if the number of workers or a delay is invalid.
     """
     tuning = tuning or ControllerTuning()
     workers = tuning.max_concurrent_reconciles
@@ -59,10 +60,10 @@ def controller_options(tuning: ControllerTuning | None = None) -> ControllerOpti
 def map_secret_to_requests(
     lister: Lister, secret_names: Callable[[Resource], Iterable[str]]
 ) -> MapFunction:
-    """Return a function that maps a Secret to the objects of its namespace that name it.
+    """Return a function that maps a Secret to the objects in its namespace that refer to it.
 
-    Each call goes through all objects. With many thousands, map by an index of the informer.
-    Raises TypeError if `lister` is none.
+    Each call scans all cached objects in that namespace. With many thousands of objects, use an
+    informer index instead. Raises TypeError if `lister` is not a Lister.
     """
     if not hasattr(lister, "list"):
         given = type(lister).__name__
@@ -80,30 +81,30 @@ def map_secret_to_requests(
 
 
 def _as_names(names: Iterable[str]) -> Iterable[str]:
-    """Take a single name as a list of one, and not as its letters."""
+    """Wrap a single string in a list, so that it is not iterated character by character."""
     return [names] if isinstance(names, str) else names
 
 
 @dataclass(frozen=True, slots=True)
 class EnqueueRequests:
-    """Handles an informer's changes by queueing the keys that `requests` returns."""
+    """An informer event handler that enqueues the keys that `requests` returns for an object."""
 
     queue: RateLimitingQueue[str]
     requests: MapFunction
     is_relevant: Callable[[Object, Object], bool] = lambda _old, _new: True
 
     def on_add(self, obj: Object, initial: bool) -> None:
-        """Queue the keys for a new object."""
+        """Enqueue the keys for a new object."""
         del initial
         self._enqueue(obj)
 
     def on_update(self, old: Object, new: Object) -> None:
-        """Queue the keys for the old and the new state, if the change is relevant."""
+        """Enqueue the keys for both versions of the object, if `is_relevant` accepts the change."""
         if self.is_relevant(old, new):
             self._enqueue(old, new)
 
     def on_delete(self, obj: Object, final_state_unknown: bool) -> None:
-        """Queue the keys for a deleted object."""
+        """Enqueue the keys for a deleted object."""
         del final_state_unknown
         self._enqueue(obj)
 
@@ -115,9 +116,10 @@ class EnqueueRequests:
 
 
 class Controller:
-    """Calls `reconcile` for each object of an informer when it changes, and as the Result asks.
+    """Calls `reconcile` when an informer's object changes, and requeues it as the Result says.
 
-    A change of the status alone does not count, or each write of one would cause another pass.
+    A change of the status alone is ignored. Otherwise each status write would trigger another
+    reconcile.
     """
 
     def __init__(
@@ -139,9 +141,10 @@ class Controller:
         informer.add_handler(EnqueueRequests(self.queue, lambda obj: [key_of(obj)], _was_edited))
 
     def watch(self, informer: SharedInformer, requests: MapFunction) -> None:
-        """Reconcile after changes of another kind too. Call it before `run_informer`.
+        """Enqueue the keys that `requests` returns whenever an object of `informer` changes.
 
-        Nothing is reconciled until `informer` has listed, so `reconcile` can rely on its cache.
+        Call this before `run_informer`. No object is reconciled until `informer` has finished its
+        initial list, so `reconcile` can rely on its cache.
         """
         self._watched.append(informer)
         informer.add_handler(EnqueueRequests(self.queue, requests))
@@ -168,7 +171,7 @@ class Controller:
         obj = self._informer.store.get(key)
         try:
             return DONE if obj is None else self._reconcile(Resource(obj))
-        except Exception:  # noqa: BLE001 - one object never ends a worker
+        except Exception:  # noqa: BLE001 - one object's error must not end the worker
             _LOG.exception("%s %s: an unexpected error", self._informer.name, key)
             return LATER
 
@@ -187,7 +190,7 @@ def _was_edited(old: Object, new: Object) -> bool:
 
 
 def run_informer(informer: SharedInformer, loops: Loops) -> None:
-    """Start the threads of an informer, and of the handlers that it has by now."""
+    """Start the threads of an informer and of the event handlers that are registered so far."""
     for reflector in informer.reflectors:
         loops.run(f"reflector {reflector.name}", reflector.step, on_stop=reflector.stop)
     for registration in informer.registrations:

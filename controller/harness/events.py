@@ -1,4 +1,4 @@
-"""What happened to an object: an event of Kubernetes and a line of the log."""
+"""Records Kubernetes events about objects, logs them, and sends them in the background."""
 
 import logging
 import math
@@ -17,38 +17,49 @@ from controller.process.clock import Clock, micro_time
 from informers import ApiFailure, PatchType, StatusError, StatusKind
 
 EVENTS_A_SECOND: Final = 20
-"""So that a burst of events takes little from the work that it tells of."""
+"""The rate limit for sending events, so that a burst of them does not slow down reconciles."""
 
 MAX_UNSENT: Final = 3000
-"""Events that wait to be sent; beyond it the oldest is lost."""
+"""The most events that can wait to be sent. When the queue is full, the oldest is dropped."""
 
 REPEAT_SECONDS: Final = 600.0
-"""A warning that repeats itself is logged again after so long."""
+"""The minimum time before the same warning about the same object is logged again."""
 
 MAX_WARNED: Final = 20_000
-"""Objects whose warnings are remembered."""
+"""The most objects whose recent warnings are remembered, to avoid logging a warning twice."""
 
 MAX_SERIES: Final = 3072
-"""Events that are remembered so that a repetition counts them up."""
+"""The most events that are remembered so that a repetition can increase their `series.count`."""
 
 SERIES_SECONDS: Final = 1800.0
-"""What has not happened for so long is a new event when it happens again."""
+"""After this time without a repetition, an event that recurs is created as a new Event."""
 
 COUNT_SECONDS: Final = 10.0
-"""Until a new count is sent. It doubles with each, up to REPEAT_SECONDS."""
+"""The delay before the `series.count` of a repeated event is first sent to the API server.
 
-IDLE_SECONDS: Final = 0.5  # between two looks for an event
-PAUSE_SECONDS: Final = 5.0  # before an event that the API server did not answer is sent again
-GIVE_UP_SECONDS: Final = 3600.0  # how old it is when that is given up; the server keeps none longer
+The delay doubles with each update of that event, up to REPEAT_SECONDS.
+"""
 
-_MAX_INSTANCE: Final = 128  # bytes that the API server takes
+IDLE_SECONDS: Final = 0.5
+"""How often the sending thread checks for new events while it has nothing to send."""
+PAUSE_SECONDS: Final = 5.0
+"""How long sending pauses after a request got no response, or got HTTP 429."""
+GIVE_UP_SECONDS: Final = 3600.0
+"""The age at which an unsent event is no longer retried.
+
+By default, the API server keeps events for only this long. This is also the time for which the
+recorder stops patching events after a patch was forbidden.
+"""
+
+_MAX_INSTANCE: Final = 128
+"""The longest `reportingInstance` that the API server accepts, in bytes."""
 _UNANSWERED: Final = {None, StatusKind.TOO_MANY_REQUESTS}
 _LEVELS: Final = {"Normal": logging.INFO, "Warning": logging.WARNING}
 _LOG = logging.getLogger("controller.objects")
 
 
 def about(resource: Resource, reason: str) -> dict[str, Any]:
-    """Return the `extra` of a log record about an object: the fields that both formats show."""
+    """Return the `extra` argument that adds an object's identity and a reason to a log record."""
     fields = {
         "kind": resource.kind,
         "namespace": resource.namespace,
@@ -60,7 +71,7 @@ def about(resource: Resource, reason: str) -> dict[str, Any]:
 
 @dataclass(frozen=True, slots=True)
 class SanitizingRecorder:
-    """Wraps a Recorder, and bounds each note as the message of a condition is."""
+    """A Recorder wrapper that cuts each event's note to length and escapes control characters."""
 
     recorder: Recorder
 
@@ -70,19 +81,19 @@ class SanitizingRecorder:
 
 
 def emit_normal(recorder: Recorder | None, resource: Resource, reason: str, note: str) -> None:
-    """Record a Normal event with a bounded note, if there is a recorder."""
+    """Record a Normal event, cutting a long note. Do nothing if `recorder` is None."""
     if recorder:
         recorder(resource, "Normal", reason, bounded(note))
 
 
 def emit_warning(recorder: Recorder | None, resource: Resource, reason: str, note: str) -> None:
-    """Record a Warning with a bounded note, if there is a recorder."""
+    """Record a Warning event, cutting a long note. Do nothing if `recorder` is None."""
     if recorder:
         recorder(resource, "Warning", reason, bounded(note))
 
 
 class EventClient(Protocol):
-    """Sends events, as a REST client does. Its methods raise ApiFailure."""
+    """The part of the REST client that is needed to send events. Its methods raise ApiFailure."""
 
     def post(self, path: str, body: Object) -> Object:
         """Create an object."""
@@ -93,25 +104,26 @@ class EventClient(Protocol):
 
 @dataclass(slots=True, eq=False)
 class _Series:
-    """Holds an event and its repetitions."""
+    """An event, with the number of times that it has occurred and the time of the last one."""
 
     event: Object
     last_seen: float
     last_time: str = ""
     count: int = 1
     interval: float = COUNT_SECONDS
-    fallback: Object | None = None  # a repetition to create if the count cannot be sent
+    fallback: Object | None = None
+    """A repetition to create as a separate Event if the API server rejects the count's patch."""
 
 
 class EventRecorder:
-    """Notes events at once and sends them later; what is refused is counted and forgotten.
+    """Queues events, and sends them to the API server in the background.
 
-    An event that repeats is counted up in its `series`. Without the right to patch events it is
-    created anew instead, a Warning at most every REPEAT_SECONDS.
+    An event that the API server rejects is dropped. A repeated event increases `series.count` of
+    the existing Event. Without the permission to patch events, a repetition is created as a new
+    Event instead, and a Warning is then repeated at most every REPEAT_SECONDS.
 
-    `normal`, `warning` and `record` are thread-safe, and neither wait nor fail. Call `step` and
-    `flush` in one thread. `count` is told "created", "updated", "failed" or "dropped". The client
-    must be allowed to write while this replica does not lead, because it reports while it stops.
+    `normal`, `warning` and `record` are thread-safe, and make no request themselves. Call `step`
+    and `flush` from one thread at a time.
     """
 
     def __init__(
@@ -125,7 +137,12 @@ class EventRecorder:
         instance: str,
         count: Callable[[str], None] = lambda _outcome: None,
     ) -> None:
-        """Take the objects' `api_version`, and as `instance` the name of the replica's Pod."""
+        """Create a recorder for events about objects of `api_version`.
+
+        `instance` is the name of this replica's Pod. `count` is a metrics callback that receives
+        "created", "updated", "failed" or "dropped". `client` must be able to write while this
+        replica is not the leader, because the last events are sent after the Lease is released.
+        """
         self._api_version = api_version
         self._controller = controller
         self._client = client
@@ -133,23 +150,28 @@ class EventRecorder:
         self._rng = rng
         self._instance = bounded(instance, _MAX_INSTANCE)
         self._count = count
-        self._unsent: deque[tuple[float, Object]] = deque()  # since when, and the event
-        self._lock = threading.Lock()  # guards all below
-        self._warned: OrderedDict[str, OrderedDict[str, float]] = OrderedDict()  # uid, note: when
-        self._series: OrderedDict[tuple[str, ...], _Series] = OrderedDict()  # the latest last
-        self._due: dict[_Series, float] = {}  # counts that the server lacks, and when to send them
+        # Each entry holds the time at which an event was queued, and the event.
+        self._unsent: deque[tuple[float, Object]] = deque()
+        # This lock guards the attributes below it.
+        self._lock = threading.Lock()
+        # For each object's uid, this maps the note of a warning to the time when it was logged.
+        self._warned: OrderedDict[str, OrderedDict[str, float]] = OrderedDict()
+        # The series are ordered by their last occurrence, so that the stalest is evicted first.
+        self._series: OrderedDict[tuple[str, ...], _Series] = OrderedDict()
+        # This maps each series with an unsent count to the time at which to send that count.
+        self._due: dict[_Series, float] = {}
         self._no_patch_until = -math.inf
 
     def normal(self, resource: Resource, reason: str, note: str) -> None:
-        """Record a Normal event: something was done."""
+        """Record a Normal event, which reports an action of the operator."""
         self.record(resource, "Normal", reason, note)
 
     def warning(self, resource: Resource, reason: str, note: str) -> None:
-        """Record a Warning: a person should look at something."""
+        """Record a Warning event, which reports a problem that needs a person's attention."""
         self.record(resource, "Warning", reason, note)
 
     def record(self, resource: Resource, kind: EventType, reason: str, note: str) -> None:
-        """Note an event, and log it unless it is a warning that was logged a short while ago."""
+        """Queue an event and log it. A warning that was logged recently is not logged again."""
         now, event = self._clock.monotonic(), self._event(resource, kind, reason, note)
         with self._lock:
             is_news = self._is_news_locked(resource.uid, kind, note, now)
@@ -161,20 +183,30 @@ class EventRecorder:
                 self._enqueue(event)
 
     def step(self) -> float:
-        """Send the oldest event, or else a count that is due; the seconds until the next step."""
+        """Send the oldest queued event, or else a repeated event's count that is due.
+
+        Return the seconds until the next step.
+        """
         answered = self._send_next(self._clock.monotonic())
         if answered is None:
             return IDLE_SECONDS
         return 1 / EVENTS_A_SECOND if answered else PAUSE_SECONDS
 
     def flush(self, seconds: float) -> None:
-        """Send all that waits, until that fails or `seconds` are over. For the end."""
+        """Send the pending events and counts at shutdown, for at most `seconds`.
+
+        Sending stops early if the API server does not respond, or responds with HTTP 429.
+        """
         deadline = self._clock.monotonic() + seconds
         while self._clock.monotonic() < deadline and self._send_next(math.inf):
             pass
 
     def _is_news_locked(self, uid: str, kind: EventType, note: str, now: float) -> bool:
-        """Tell whether to log the event. After a Normal event, each warning is new again."""
+        """Return whether to log the event, which is the case unless it repeats a recent warning.
+
+        A Normal event clears the object's remembered warnings, so each of them is logged again if
+        it recurs.
+        """
         warned = self._warned.pop(uid, None) or OrderedDict()
         if kind == "Normal":
             return True
@@ -188,7 +220,10 @@ class EventRecorder:
         return is_news
 
     def _count_up_locked(self, event: Object, now: float, *, is_news: bool) -> bool:
-        """Count the event into its series. False if there is none; then news begins one."""
+        """Count the event as a repetition of an earlier one, and return whether that was possible.
+
+        If it was not possible and `is_news` is set, the event starts a new series.
+        """
         key = (event["regarding"]["uid"], event["type"], event["reason"], event["note"])
         series = self._series.pop(key, None)
         if series and self._no_patch_until <= now < series.last_seen + SERIES_SECONDS:
@@ -212,8 +247,8 @@ class EventRecorder:
 
     def _event(self, resource: Resource, kind: EventType, reason: str, note: str) -> Object:
         now = self._clock.now()
-        # Chosen here, so that sending the event twice creates it once. `kubectl describe` sorts
-        # events by their names.
+        # The name is chosen by the client, so that a retried request cannot create a duplicate. It
+        # contains the time, because `kubectl describe` sorts events by name.
         name = f"{resource.uid}.{int(now.timestamp() * 1e6):x}.{self._rng.getrandbits(32):08x}"
         return {
             "apiVersion": "events.k8s.io/v1",
@@ -237,9 +272,9 @@ class EventRecorder:
         }
 
     def _send_next(self, due_by: float) -> bool | None:
-        """Send one event or count, and tell whether the API server answered.
+        """Send one event or count, and return whether the API server handled the request.
 
-        Return None if there is nothing to send.
+        False means no response or HTTP 429. None means that there was nothing to send.
         """
         if self._unsent:
             return self._send_oldest()
@@ -263,7 +298,8 @@ class EventRecorder:
                     series.fallback = series.fallback or fallback
                     self._due.setdefault(series, now + series.interval)
                 return False
-            if kind is StatusKind.NOT_FOUND:  # it has expired, or was never stored
+            # If the Event has expired or was never stored, create it with the current count.
+            if kind is StatusKind.NOT_FOUND:
                 fallback = {**series.event, **patch}
             elif kind is StatusKind.FORBIDDEN:
                 self._no_patch_until = now + GIVE_UP_SECONDS
@@ -276,9 +312,9 @@ class EventRecorder:
         return True
 
     def _send_oldest(self) -> bool:
-        """Send the oldest event, and tell whether the API server answered.
+        """Send the oldest queued event, and return whether the API server handled the request.
 
-        If not, the event is queued again.
+        After no response or HTTP 429, the event is queued again unless it is too old.
         """
         since, event = self._unsent.popleft()
         outcome, answered = "created", True
@@ -288,9 +324,12 @@ class EventRecorder:
             kind = _kind_of(error)
             answered = kind not in _UNANSWERED
             if not answered and self._clock.monotonic() < since + GIVE_UP_SECONDS:
-                self._unsent.append((since, event))  # behind the others: they may be answered
+                # Retry this event last, so that it does not block events that may succeed.
+                self._unsent.append((since, event))
                 return False
-            if kind is not StatusKind.ALREADY_EXISTS:  # it was created, and the answer lost
+            # AlreadyExists is a success, because an earlier attempt whose response was lost has
+            # created the event.
+            if kind is not StatusKind.ALREADY_EXISTS:
                 outcome = "failed"
                 about_what = f"{event['metadata']['namespace']}/{event['regarding']['name']}"
                 _LOG.info("an event about %s was refused: %s", about_what, error)

@@ -1,4 +1,4 @@
-"""The path that `controller.dispatch.errors` had in 0.1.0."""
+"""Re-exports `controller.dispatch.errors` under the import path that it had in version 0.1.0."""
 
 from controller.dispatch.errors import (
     REFUSALS,

@@ -1,42 +1,49 @@
-"""Adds and removes a finalizer without touching those of others.
+"""Adds and removes the operator's finalizer without disturbing those of other controllers.
 
-A write tests what it was computed from. So it cannot hit another object of the same name, or the
-finalizer of another controller. If that fails, the object is read again, and the write is tried
-once more unless the spec has changed. The objects in the informer's cache are never changed.
+Each JSON patch tests the values from which it was computed. It therefore cannot change a newer
+object with the same name, or remove another controller's finalizer. If a test fails, the object is
+read again and the patch is retried, unless the spec has changed. The objects in the informer cache
+are never modified.
 """
 
 from controller.harness.client import ObjectClient
 from controller.harness.resource import Object, Resource
 from informers import StatusError, StatusKind
 
-ATTEMPTS = 3  # a patch loses against a writer in between; more than that is left to the queue
+ATTEMPTS = 3
+"""How often a finalizer patch is tried when it conflicts with concurrent writes.
 
-# A failed test of a JSON patch is 422 with one text for all, a stale resourceVersion 409.
+After that, the reconcile ends and the work queue retries the object.
+"""
+
+# The API server responds with a generic 422 to a failed `test` operation of a JSON patch, and with
+# 409 to an outdated resourceVersion.
 _TEST_FAILED = frozenset({StatusKind.INVALID, StatusKind.CONFLICT})
 
 
-class ObjectGone(Exception):  # noqa: N818 - what happened, and no fault
-    """The object does not exist any more; one of the same name may."""
+class ObjectGone(Exception):  # noqa: N818 - an expected situation, so no Error suffix
+    """The object no longer exists, although a newer object may have the same name."""
 
 
-class StaleObject(Exception):  # noqa: N818 - what happened, and no fault
-    """The object has changed since this reconcile began. Start again."""
+class StaleObject(Exception):  # noqa: N818 - an expected situation, so no Error suffix
+    """The object has changed since this reconcile began, so the reconcile must be repeated."""
 
 
 def should_process_deletion(resource: Resource, finalizer: str) -> bool:
-    """Tell whether the object is being deleted and waits for this finalizer."""
+    """Return whether the object is being deleted and still has this finalizer."""
     return resource.deleting and finalizer in resource.finalizers
 
 
 def ensure_finalizer(kube: ObjectClient, resource: Resource, finalizer: str) -> bool:
-    """Put the finalizer on, unless it is there; True if that took a write.
+    """Add the finalizer if it is missing, and return whether it was added.
 
-    Raises ObjectGone, StaleObject and what the REST client raises.
+    Raises ObjectGone, StaleObject and the errors of the REST client.
     """
     for left in reversed(range(ATTEMPTS)):
         if finalizer in resource.finalizers:
             return False
-        if resource.deleting:  # the server refuses new finalizers then
+        # The API server rejects new finalizers on an object that is being deleted.
+        if resource.deleting:
             raise StaleObject
         if _patched(kube, resource, _addition(resource, finalizer), left):
             return True
@@ -44,9 +51,10 @@ def ensure_finalizer(kube: ObjectClient, resource: Resource, finalizer: str) -> 
 
 
 def remove_finalizer(kube: ObjectClient, resource: Resource, finalizer: str) -> bool:
-    """Take the finalizer off, wherever it stands; True if that took a write.
+    """Remove the finalizer if it is present, and return whether it was removed.
 
-    An object that is gone is done. Raises StaleObject and what the REST client raises.
+    An object that no longer exists is not an error. Raises StaleObject and the errors of the REST
+    client.
     """
     for left in reversed(range(ATTEMPTS)):
         if finalizer not in resource.finalizers:
@@ -64,10 +72,10 @@ def _test(path: str, value: str) -> Object:
 
 
 def _addition(resource: Resource, finalizer: str) -> list[Object]:
-    """Return the patch that adds the finalizer.
+    """Return the JSON patch that adds the finalizer.
 
-    It tests the resourceVersion too: `add` would replace a list that appeared meanwhile, or add the
-    finalizer twice beside another replica.
+    The patch also tests the resourceVersion. Otherwise `add` could overwrite a list of finalizers
+    that was created meanwhile, or duplicate a finalizer that another replica has just added.
     """
     if resource.finalizers:
         add: Object = {"op": "add", "path": "/metadata/finalizers/-", "value": finalizer}
@@ -90,9 +98,11 @@ def _removal(resource: Resource, finalizer: str) -> list[Object]:
 
 
 def _patched(kube: ObjectClient, resource: Resource, operations: list[Object], left: int) -> bool:
-    """Send the patch. False if a test failed; then `resource` has been read again.
+    """Send the JSON patch, and return whether it was applied.
 
-    A 422 although nothing has changed is no failed test: the API server refuses the object.
+    If a `test` operation fails, `resource` is read again and the result is False. `left` is the
+    number of remaining attempts. If the last attempt gets a 422 although the object has not
+    changed, the API server is rejecting the object itself, so that error is raised.
     """
     computed_from = resource.resource_version
     try:
@@ -111,10 +121,12 @@ def _patched(kube: ObjectClient, resource: Resource, operations: list[Object], l
 
 
 def reread(kube: ObjectClient, resource: Resource) -> None:
-    """Read the object again. A draft of the status stays, unless it has no changes yet.
+    """Refresh `resource` from the API server.
 
-    Raises ObjectGone if it does not exist any more, and StaleObject if its spec changed or its
-    deletion began, because then earlier decisions may be wrong.
+    If `resource.status` has unwritten changes, it is kept. Otherwise it takes the stored status.
+
+    Raises ObjectGone if the object no longer exists. Raises StaleObject if its spec has changed or
+    its deletion has begun, because earlier decisions of this reconcile may then be wrong.
     """
     generation = resource.generation
     try:

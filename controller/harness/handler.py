@@ -1,4 +1,4 @@
-"""The imports of a handler of 0.1.0. New code imports from `controller.harness`."""
+"""Keeps handlers written for version 0.1.0 working. New code imports `controller.harness`."""
 
 from typing import Protocol
 
@@ -32,34 +32,34 @@ __all__ = [
 
 
 class Handler(Protocol[C_contra]):
-    """Gives a handler defaults with which its objects leave nothing to delete."""
+    """The handler base class of version 0.1.0. By default, deleting an object deletes nothing."""
 
     @property
     def finalizer(self) -> str:
-        """Return the name of the finalizer."""
+        """The name of the finalizer."""
         ...
 
     def converge(self, resource: Resource, client: C_contra) -> Outcome:
-        """Bring the external state to what the spec says."""
+        """Make the external state match the spec."""
         ...
 
     def plan(self, resource: Resource, client: C_contra) -> list[str]:
-        """Describe what `converge` would do, without changing or calling anything."""
+        """Describe the changes that `converge` would make, without calling the external system."""
         ...
 
     def deletion_policy(self, resource: Resource) -> DeletionPolicy:
-        """Return Retain, so that deleting the object deletes nothing."""
+        """Return Retain, so that the external state is kept when the object is deleted."""
         del resource
         return DeletionPolicy.RETAIN
 
     def delete(self, resource: Resource, client: C_contra) -> None:
-        """Undo it; what is not there is success."""
+        """Delete the external state. An override must succeed if that state is already gone."""
         del resource, client
 
     def let_go(self, resource: Resource) -> None:
-        """Do nothing. This is the former name of `retain`."""
+        """Do nothing by default. `let_go` is the name that `retain` had in version 0.1.0."""
         del resource
 
     def owns(self, _resource: Resource) -> bool:
-        """Tell whether deleting the object would delete something, without calling anything."""
+        """Return whether the object has external state to delete, without making a request."""
         return False

@@ -1,4 +1,7 @@
-"""Both forms of `Harness` of 0.1.0. New code imports it from `controller.harness`."""
+"""Keeps the `Harness` constructors of version 0.1.0 working.
+
+New code imports `Harness` from `controller.harness`.
+"""
 
 from collections.abc import Callable
 from types import SimpleNamespace
@@ -19,7 +22,10 @@ __all__ = ["C", "EventType", "Harness"]
 
 
 class Harness(lifecycle.Harness[C]):
-    """Takes a HarnessConfig, or the parts for one with this operator's errors and reasons."""
+    """A harness that accepts either a HarnessConfig or separate keyword arguments.
+
+    From the keyword arguments, it builds a config with the lldap operator's errors and reasons.
+    """
 
     def __init__(
         self,
@@ -59,9 +65,14 @@ class Harness(lifecycle.Harness[C]):
 
 
 def _for_config(handler: Handler[C]) -> Handler[C]:
-    """Hide the defaults of the handler's base class, which `Harness(config)` did not have."""
+    """Return a view of the handler without its inherited `deletion_policy` and `owns`.
+
+    In version 0.1.0, a handler passed to `Harness(config)` did not inherit these defaults. The
+    inherited policy Retain would stop such a handler's `delete` from being called.
+    """
     optional = ["plan", "deletion_policy", "owns", "cleanup", "retain", "migrate"]
-    if not hasattr(handler, "cleanup"):  # which calls let_go itself
+    # A handler's `cleanup` calls `let_go` itself, so the harness must not call it a second time.
+    if not hasattr(handler, "cleanup"):
         optional.append("let_go")
     inherited = {
         name

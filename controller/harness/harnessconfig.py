@@ -1,4 +1,4 @@
-"""The settings of a harness: everything in which operators differ."""
+"""Defines `HarnessConfig`, with which an operator adapts the harness to its external system."""
 
 import enum
 from collections.abc import Callable, Collection, Mapping
@@ -18,33 +18,45 @@ C = TypeVar("C")
 
 
 class DeleteSemantics(enum.Enum):
-    """Says what a failed delete in the remote system does to the finalizer."""
+    """What happens to the finalizer when deleting the external state fails."""
 
-    HOLD_UNTIL_SUCCESS = enum.auto()  # it stays; the taxonomy says when to try again
-    BEST_EFFORT_RELEASE = enum.auto()  # it goes after one try, whatever came of it
+    HOLD_UNTIL_SUCCESS = enum.auto()
+    """Keep the finalizer, and retry the deletion until it succeeds."""
+    BEST_EFFORT_RELEASE = enum.auto()
+    """Remove the finalizer after one attempt, even if that attempt failed."""
 
 
 class ObservedGenPolicy(enum.Enum):
-    """Says when status.observedGeneration takes the generation of the pass."""
+    """When `status.observedGeneration` is set to the generation that was reconciled."""
 
-    ON_ALL_SUCCESS = enum.auto()  # after any pass without an error, a progressing one included
+    ON_ALL_SUCCESS = enum.auto()
+    """After each reconcile without an error, even if the object is still progressing."""
     ON_CONVERGED_ONLY = enum.auto()
-    ON_EVERY_PASS = enum.auto()  # also after an error: kstatus sees a Stalled only then
+    ON_EVERY_PASS = enum.auto()
+    """After failed reconciles too.
+
+    kstatus ignores a Stalled condition until `status.observedGeneration` is up to date.
+    """
 
 
 @dataclass(frozen=True, slots=True, init=False)
 class ConditionStyle:
-    """Names the conditions that are kept beside Ready. An empty name is not kept.
+    """The condition types that the harness sets in addition to Ready. An empty type is not set.
 
-    `emit_progressing` is there, with status True, while an outcome is not converged,
-    `emit_degraded` during a terminal failure; otherwise they are absent.
+    The condition named by `emit_progressing` is True while the handler reports unfinished work. The
+    condition named by `emit_degraded` is True during a terminal failure. At other times these
+    conditions are removed.
     """
 
     emit_progressing: str
     emit_degraded: str
 
     def __init__(self, emit_progressing: str | bool = "", emit_degraded: str | bool = "") -> None:
-        """Take True for the usual type, Progressing or Degraded, and False for none."""
+        """Store the two condition types.
+
+        Each argument is a type name, True for the default (Progressing or Degraded), or False for
+        no condition.
+        """
         object.__setattr__(self, "emit_progressing", _type_of(emit_progressing, PROGRESSING))
         object.__setattr__(self, "emit_degraded", _type_of(emit_degraded, DEGRADED))
 
@@ -56,59 +68,79 @@ def _type_of(given: object, usual: str) -> str:
 EventType = Literal["Normal", "Warning"]
 
 Recorder = Callable[[Resource, EventType, str, str], None]
-"""Told the object, the type of the event, its reason and its note."""
+"""A function that records an event, given the object and the event's type, reason and note."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class HarnessConfig(Generic[C]):
-    """Configures the harness for all kinds. `C` is the client of the external system."""
+    """The settings of a harness. `C` is the type of the client for the external system."""
 
     kube: ObjectClient
     status: StatusWriter | None = None
-    """Give one if handlers write statuses too."""
+    """The status writer to share with handlers that write statuses too. None creates a new one."""
     clock: Clock = field(default_factory=SystemClock)
 
     resolve: Callable[[Resource], C]
-    """Gives the client for an object. Its failures go through the taxonomy too."""
+    """Returns the external system's client for an object.
+
+    Its errors are reported and retried like those of a handler.
+    """
     resolve_failure_reason: str | None = "ResolveFailed"
-    """For those that the taxonomy does not list. None: they count as failures of `converge`."""
+    """The Ready reason for an error from `resolve` whose own reason is not listed in `taxonomy`.
+
+    With None, such an error is treated like an error from `converge`.
+    """
 
     taxonomy: Taxonomy
     delete_taxonomy: Taxonomy | None = None
-    """These rules count during a deletion. With a `default`, they replace all of `taxonomy`."""
+    """Retry rules that override those in `taxonomy` while an object is being deleted.
+
+    If this Taxonomy was given a `default`, it replaces `taxonomy` completely during a deletion.
+    """
     explain: Callable[[Exception], ReasonedError | None] = reasoned
-    """Gives reason and message for an error, or None for an unexpected one."""
+    """Maps an error to the reason and message of the Ready condition, or to None if unknown."""
     failure_reason: str = "ReconcileFailed"
-    """The reason of an unexpected error."""
+    """The reason of the Ready condition after an unexpected error."""
     patience: Mapping[str, float] = field(default_factory=dict)
-    """By reason, the seconds that an object is not Ready before an event tells of it."""
+    """For each failure reason, the seconds that Ready must be False before a Warning is sent.
+
+    A reason that is not listed gets its Warning event at once.
+    """
     passing: Callable[[Resource, Exception], bool] = lambda _resource, _error: False
-    """Whether to retry an error without showing it."""
+    """Returns whether to retry an error silently, without a change of Ready or an event."""
     breaker: CircuitBreaker | None = None
     cadences: Cadences = field(default_factory=Cadences)
 
     deletion: DeleteSemantics = DeleteSemantics.HOLD_UNTIL_SUCCESS
     uninstalling: Callable[[Resource], bool] = lambda _resource: False
-    """Whether a deletion that dry-run would hold counts as Retain."""
+    """Returns whether the operator is being uninstalled.
+
+    Dry-run normally blocks a deletion that would change the external state. During an uninstall,
+    the finalizer is removed instead and the external state is kept.
+    """
     requeue_on_finalizer_add: bool = False
     unwanted_finalizers: Callable[[Resource], Collection[str]] = lambda _resource: ()
-    """Finalizers that are removed from an object, and never added to it."""
+    """Returns the finalizers that the harness removes from an object and does not add to it."""
 
     instances: Instances | None = None
     paused_annotation: str = ""
     paused_reason: str = "Paused"
     paused_note: Callable[[Resource], str] = lambda _resource: ""
-    """A sentence for the message of a paused object, on what the pause holds back."""
+    """Returns an extra sentence for a paused object's Ready message, or "" for none."""
     dry_run_annotation: str = ""
     dry_run_reason: str = "DryRun"
 
     conditions: ConditionStyle = field(default_factory=ConditionStyle)
     observed_generation: ObservedGenPolicy = ObservedGenPolicy.ON_ALL_SUCCESS
     recorder: Recorder | None = None
-    """Notes are bounded, but not searched for secrets: name a Secret, never quote it."""
+    """The function that records events. With None, no events are recorded.
+
+    Long notes are cut, but secrets are not removed from them. A message may therefore name a
+    Secret, but must not contain its value.
+    """
     stamp_success: Callable[[Resource], None] | None = None
-    """Called after a converged outcome, before the status is written."""
+    """A hook that runs after the handler has reported `converged`, before the status is written."""
     mirror_status: Callable[[Resource], None] | None = None
-    """Called before each write of a status, when the conditions are set."""
+    """A hook that runs after the conditions are set and before the harness writes the status."""
     on_status_write: OnStatusWrite | None = None
-    """Called after each write of a status by the harness, with its error or None."""
+    """A hook that runs after each status write of the harness, and gets its error or None."""

@@ -1,4 +1,4 @@
-"""What an operator implements. Only `Handler` is required."""
+"""The protocols that an operator implements for the harness. Only `Handler` is required."""
 
 import enum
 from typing import Protocol, TypeVar, runtime_checkable
@@ -11,37 +11,41 @@ C_contra = TypeVar("C_contra", contravariant=True)
 
 
 class Handler(Protocol[C_contra]):
-    """What differs between kinds.
+    """The code that reconciles the objects of one kind with the external system.
 
-    Each method may be called again at any time, after a crash too, but never for one object from
-    two threads. It fails by raising ReasonedError or an error that `HarnessConfig.explain` knows.
-    It may change `resource.status`, except for Ready; that is stored after a failure too.
+    Methods must be idempotent, because they can be called again at any time, including after a
+    crash. They are never called from two threads at once for the same object.
+
+    A method reports a failure by raising ReasonedError, or an error that `HarnessConfig.explain`
+    knows. It may change `resource.status`, except for the Ready condition. The harness writes those
+    changes even if the method fails.
     """
 
     @property
     def finalizer(self) -> str:
-        """Return the name of the finalizer, or "" if a deletion needs no work."""
+        """The name of the finalizer, or "" if deleting an object needs no cleanup."""
 
     def converge(self, resource: Resource, client: C_contra, /) -> Outcome:
-        """Bring the external state to what the spec says. The finalizer is stored by now.
+        """Make the external state match the spec. The harness has already added the finalizer.
 
-        Return `converged` only after that state was seen, otherwise `progressing`.
+        Return `converged(...)` only after verifying the external state. Otherwise return
+        `progressing(...)`.
         """
 
     def delete(self, resource: Resource, client: C_contra, /) -> None:
-        """Delete the external state. If there is none, that is success."""
+        """Delete the external state. This must succeed if that state is already gone."""
 
 
 @runtime_checkable
 class PlanHandler(Protocol[C_contra]):
-    """A handler that can fill the message of a dry run."""
+    """A handler that can list its planned changes, for the Ready message of a dry run."""
 
     def plan(self, resource: Resource, client: C_contra, /) -> list[str]:
-        """Describe what `converge` would do, and change nothing."""
+        """Describe the changes that `converge` would make, without making them."""
 
 
 class DeletionPolicy(enum.StrEnum):
-    """What becomes of the external state when its object is deleted."""
+    """Whether the external state is deleted or kept when its object is deleted."""
 
     DELETE = "Delete"
     RETAIN = "Retain"
@@ -49,91 +53,115 @@ class DeletionPolicy(enum.StrEnum):
 
 @runtime_checkable
 class DeletionPolicyProvider(Protocol):
-    """A handler whose objects have a deletion policy. Without one it is Delete.
+    """A handler that decides the deletion policy of each object.
 
-    Instead, a subclass of Resource may have a method `deletion_policy()`.
+    For other handlers, the harness calls `deletion_policy()` on the Resource if a subclass defines
+    that method. Otherwise the policy is Delete.
     """
 
     def deletion_policy(self, resource: Resource) -> str:
-        """Return a DeletionPolicy or its text. Only "Delete" deletes."""
+        """Return the object's DeletionPolicy. Any value but "Delete" keeps the external state."""
 
 
 @runtime_checkable
 class RetainHandler(Protocol):
-    """A handler with work to do when the external state outlives its object."""
+    """A handler that needs to act when an object is deleted but its external state is kept."""
 
     def retain(self, resource: Resource, /) -> None:
-        """Keep the external state, in place of `delete` or when the object changes instance.
+        """Stop managing the external state, without deleting it.
 
-        An error keeps the finalizer. The method may have its former name, `let_go`.
+        This is called instead of `delete` under the policy Retain, and when the object moves to
+        another instance of the operator. If it raises, the finalizer stays. The harness also
+        accepts this method under its former name, `let_go`.
         """
 
 
 @runtime_checkable
 class CleanupHandler(Protocol):
-    """A handler that removes what it made in Kubernetes, whatever the deletion policy."""
+    """A handler that removes the Kubernetes objects that it created, under any deletion policy."""
 
     def cleanup(self, resource: Resource) -> None:
-        """Clean up before the finalizer goes, in dry-run too. An error keeps the finalizer."""
+        """Clean up just before the finalizer of a deleted object is removed, even in dry-run.
+
+        If this raises, the finalizer stays.
+        """
 
 
 @runtime_checkable
 class DryRunDeletion(Protocol):
-    """A handler that lets an object in dry-run go if it has no external state."""
+    """A handler that allows an object in dry-run to be deleted if it has no external state."""
 
     def owns(self, resource: Resource) -> bool:
-        """Tell whether `delete` would delete something."""
+        """Return whether the object has external state that `delete` would remove."""
 
 
 @runtime_checkable
 class PlanDeletionHandler(Protocol[C_contra]):
-    """A handler that says what a deletion would change. It takes the place of `owns`."""
+    """A handler that can list the changes of a deletion. The harness then does not call `owns`."""
 
     def plan_deletion(self, resource: Resource, client: C_contra, /) -> list[str]:
-        """Describe what `delete` or `retain` would do. In dry-run, any entry holds the object."""
+        """Describe the changes that `delete` or `retain` would make, without making them.
+
+        An object in dry-run keeps its finalizer while this list is not empty.
+        """
 
 
 @runtime_checkable
 class MigrateHandler(Protocol):
-    """A handler that updates what an earlier version of the operator stored in Kubernetes."""
+    """A handler that updates data that an earlier version of the operator stored in Kubernetes."""
 
     def migrate(self, resource: Resource, /) -> None:
-        """Migrate first in each reconcile, in pause, dry-run and deletion too. It may raise.
+        """Update the object's stored data at the start of a reconcile.
 
-        It must not need the external system.
+        This also runs for objects that are paused, in dry-run or being deleted. It may raise, but
+        it must not depend on the external system.
         """
 
 
 class Service(enum.Enum):
-    """What this instance of the operator is to an object."""
+    """Whether this instance of the operator is responsible for an object."""
 
-    SERVED = enum.auto()  # assigned to us, and nobody else holds it
-    HELD = enum.auto()  # assigned to us, but its former instance has not released it
-    TO_RELEASE = enum.auto()  # we served it, and it is assigned to another instance now
-    FOREIGN = enum.auto()  # none of our business
+    SERVED = enum.auto()
+    """The object is assigned to this instance, and no other instance still manages it."""
+    HELD = enum.auto()
+    """The object is assigned to this instance, but its former instance has not released it yet."""
+    TO_RELEASE = enum.auto()
+    """This instance has managed the object, which is now assigned to another instance."""
+    FOREIGN = enum.auto()
+    """The object belongs to another instance, so this instance ignores it."""
 
 
 class Instances(Protocol):
     """Divides the objects among several instances of an operator in one cluster."""
 
     def service(self, resource: Resource, /) -> Service:
-        """Return how this instance relates to the object."""
+        """Return whether this instance should manage, wait for, release or ignore the object."""
 
     def held_error(self, resource: Resource, /) -> ReasonedError:
-        """Return the error that an object shows while it is HELD."""
+        """Return the error to show in Ready until the former instance has released the object."""
 
     def on_deleted_while_held(self, resource: Resource, /) -> None:
-        """Report that the object is gone, and the former instance keeps its external state."""
+        """Report that the object was deleted before its former instance had released it.
+
+        The external state that the former instance managed is left in place.
+        """
 
     def on_released(self, resource: Resource, /) -> None:
-        """Report that the object was left to its new instance."""
+        """Report that this instance has released the object to its newly assigned instance."""
 
 
 class CircuitBreaker(Protocol):
-    """Lets objects wait for the external system, and queues them when it is back."""
+    """Holds objects back while the external system is down, and enqueues them when it recovers."""
 
     def defer_until_synced(self, resource: Resource, /) -> bool:
-        """Let the object wait, and return True, if the external system was never read."""
+        """Return whether the object must wait for the first successful read of the external system.
+
+        If the result is True, the circuit breaker enqueues the object later.
+        """
 
     def trip(self, resource: Resource, error: Exception, /) -> bool:
-        """Note a failure. Return True if it concerns the whole system and the object waits."""
+        """Record a failed reconcile, and return whether the object now waits for an outage to end.
+
+        If the result is True, the circuit breaker enqueues the object later, so the harness
+        schedules no retry.
+        """

@@ -1,6 +1,8 @@
-"""The lifecycle of an object, the same for every kind. Read it from `run` down.
+"""The steps of one reconcile, which are the same for every kind. Start reading at `Harness.run`.
 
-instance → migration → pause → deletion → finalizer → dry-run → client → converge → status
+The harness checks which instance of the operator is responsible for the object, and runs the
+handler's migration. It then handles a paused or deleted object. For any other object, it adds the
+finalizer, calls the handler's `converge` (or `plan` in dry-run), and writes the status.
 """
 
 from collections.abc import Callable
@@ -37,19 +39,25 @@ from controller.harness.resource import Resource
 from controller.process.errors import NotLeader
 from informers import ApiFailure
 
-# They end a pass and are no failures of its object.
+# These errors end a reconcile early, but are not reported as failures on the object.
 _INTERRUPTIONS = (ObjectGone, StaleObject, NotLeader)
 
 
 class Harness(Generic[C]):
-    """Runs handlers by one configuration. One thread at a time works on an object."""
+    """Takes objects through the steps of a reconcile, and calls the handler of their kind.
+
+    The caller must not reconcile the same object in two threads at once.
+    """
 
     def __init__(self, config: HarnessConfig[C]) -> None:
         self._config = config
         self._report = Reporter(config)
 
     def run(self, resource: Resource, handler: Handler[C]) -> Result:
-        """Reconcile the object once. Errors of handler and API server become the Result."""
+        """Reconcile the object once, and return when to reconcile it again.
+
+        Errors of the handler and the API server are returned in the Result instead of being raised.
+        """
         result = self.guarded(resource, lambda: self._route(resource, handler))
         breaker, error = self._config.breaker, result.error
         if breaker and isinstance(error, Exception) and breaker.trip(resource, error):
@@ -57,7 +65,7 @@ class Harness(Generic[C]):
         return result
 
     def _route(self, resource: Resource, handler: Handler[C]) -> Result:
-        """Decide whose object it is."""
+        """Reconcile, release or skip the object, depending on its assigned operator instance."""
         self._read_last_status(resource)
         if instances := self._config.instances:
             match instances.service(resource):
@@ -71,28 +79,35 @@ class Harness(Generic[C]):
             return self._serve(resource, handler)
         except _INTERRUPTIONS:
             raise
-        except Exception as error:  # noqa: BLE001 - every failure ends on the object
+        except Exception as error:  # noqa: BLE001 - any error is reported on the object
             if self._is_paused(resource):
                 self._report.paused(resource)
                 return self._report.failure_event(resource, error)
             return self._report.failure(resource, error)
 
     def _read_last_status(self, resource: Resource) -> None:
-        """Read past a cache that lacks our last status, which an older draft would erase."""
+        """Read the object again if the informer cache may lack the operator's last status write.
+
+        Otherwise this reconcile would start from an outdated status, and overwrite the newer one.
+        """
         kube = self._config.kube
         if kube.has_replaced(resource):
             reread(kube, resource)
         elif kube.may_have_replaced(resource):
-            with suppress(ApiFailure):  # An outage of the API server must not hold the handler up.
+            # Continue with the cached copy if the read fails, so that an outage of the API server
+            # does not block the handler.
+            with suppress(ApiFailure):
                 reread(kube, resource)
 
     def _serve(self, resource: Resource, handler: Handler[C]) -> Result:
-        """Take the steps for an object of this instance."""
+        """Reconcile an object for which this instance of the operator is responsible."""
         config = self._config
         unwanted = config.unwanted_finalizers(resource)
         for finalizer in unwanted:
             remove_finalizer(config.kube, resource, finalizer)
-        if hasattr(handler, "migrate"):  # a MigrateHandler; isinstance is slow for each pass
+        # This detects a MigrateHandler. `isinstance` with a protocol is too slow for every
+        # reconcile.
+        if hasattr(handler, "migrate"):
             handler.migrate(resource)
 
         if self._is_paused(resource):
@@ -100,12 +115,16 @@ class Harness(Generic[C]):
         if resource.deleting:
             return self._finalize(resource, handler)
         if is_ready(resource.raw) and self._defer_until_synced(resource):
-            return self._report.unchanged(resource)  # a restart in an outage makes nobody unready
+            # The external system has not been read since the operator started. Leave Ready as it
+            # is, so that a restart during an outage does not make all objects unready.
+            return self._report.unchanged(resource)
 
         if handler.finalizer and handler.finalizer not in unwanted:
             added = ensure_finalizer(config.kube, resource, handler.finalizer)
             if added and config.requeue_on_finalizer_add:
-                return AT_ONCE  # operators commonly ignore the events of their own writes
+                # Requeue explicitly, because many operators ignore watch events for their own
+                # writes.
+                return AT_ONCE
         if self._in_dry_run(resource):
             return self._plan(resource, handler)
         return self._report.outcome(resource, handler.converge(resource, self._resolve(resource)))
@@ -117,14 +136,17 @@ class Harness(Generic[C]):
             plan = handler.plan(resource, self._resolve(resource))
         except _INTERRUPTIONS:
             raise
-        except Exception as error:  # noqa: BLE001 - that it would fail is an answer too
+        except Exception as error:  # noqa: BLE001 - the dry run reports any error as its result
             return self._report.dry_run_failure(resource, error)
         return self._report.dry_run(resource, describe_plan(plan))
 
     # --- deletion ------------------------------------------------------------------------
 
     def _finalize(self, resource: Resource, handler: Handler[C]) -> Result:
-        """Delete or retain, then remove the finalizer. After an error it stays."""
+        """Delete or retain the external state, then remove the finalizer.
+
+        If a step raises, the finalizer stays.
+        """
         if not should_process_deletion(resource, handler.finalizer):
             return DONE
         deletes = _deletion_policy(resource, handler) == DeletionPolicy.DELETE
@@ -141,12 +163,17 @@ class Harness(Generic[C]):
         return DONE
 
     def _describe_deletion(self, resource: Resource, handler: Handler[C], *, deletes: bool) -> str:
-        """Say what a deletion would change outside Kubernetes; empty if it changes nothing."""
+        """Describe what deleting the object would change in the external system, for a dry run.
+
+        The result is empty if nothing would change, or if the operator is being uninstalled.
+        """
         if isinstance(handler, PlanDeletionHandler):
             plan = handler.plan_deletion(resource, self._resolve(resource))
             would = describe_plan(plan) if plan else ""
         elif deletes:
-            self._resolve(resource)  # What the object owns is not known while there is no client.
+            # Raise if no client is available, because it is then unknown whether the object owns
+            # any external state.
+            self._resolve(resource)
             owns = not isinstance(handler, DryRunDeletion) or handler.owns(resource)
             would = "would delete what the object owns" if owns else ""
         else:
@@ -166,15 +193,19 @@ class Harness(Generic[C]):
     # --- moving between instances --------------------------------------------------------
 
     def _release(self, resource: Resource, handler: Handler[C], instances: Instances) -> Result:
-        """Retain the external state, and remove finalizer and status for the new instance."""
+        """Release the object to the operator instance that it is now assigned to.
+
+        The external state is kept. This instance's finalizer and status are removed.
+        """
         if self._is_paused(resource) or self._in_dry_run(resource):
             return DONE
         try:
             _retain(resource, handler)
         except _INTERRUPTIONS:
             raise
-        except Exception as error:  # noqa: BLE001 - every failure ends on the object
-            # Once the new instance writes Ready, we would overwrite each other without end.
+        except Exception as error:  # noqa: BLE001 - any error is reported on the object
+            # If the new instance has already set Ready, send only an event. Otherwise the two
+            # instances would overwrite each other's condition forever.
             if ready_of(resource.recorded).get("reason") == instances.held_error(resource).reason:
                 return self._report.failure_event(resource, error)
             return self._report.failure(resource, error)
@@ -186,10 +217,16 @@ class Harness(Generic[C]):
     def _await_release(
         self, resource: Resource, handler: Handler[C], instances: Instances
     ) -> Result:
-        """Call no handler until the former instance has released the object."""
+        """Handle an object that its former operator instance has not released yet.
+
+        The handler's methods are not called, because the former instance may still manage the
+        external state.
+        """
         if self._is_paused(resource):
             return self._report.paused(resource)
-        if self._defer_until_synced(resource):  # the external state may show that it is ours
+        # Wait for the first read of the external system, which may show that this instance already
+        # owns the object.
+        if self._defer_until_synced(resource):
             return DONE
         if not resource.deleting:
             return self._report.failure(resource, instances.held_error(resource))
@@ -197,7 +234,7 @@ class Harness(Generic[C]):
             instances.on_deleted_while_held(resource)
         return DONE
 
-    # --- what the configuration says -----------------------------------------------------
+    # --- helpers that read the HarnessConfig ---------------------------------------------
 
     def _is_paused(self, resource: Resource) -> bool:
         return resource.asks_for(self._config.paused_annotation)
@@ -222,10 +259,13 @@ class Harness(Generic[C]):
             message = (known or self._report.explain(resource, error)).message
             raise fail(config.resolve_failure_reason, message) from error
 
-    # --- for steps of an operator's own --------------------------------------------------
+    # --- helpers for operators that add their own reconcile steps ------------------------
 
     def guarded(self, resource: Resource, work: Callable[[], Result]) -> Result:
-        """Do `work`, and turn what the API server refuses into a Result."""
+        """Call `work`, and turn errors of the API server into a Result.
+
+        A deleted object ends the reconcile. An outdated object or a lost Lease causes a retry.
+        """
         try:
             return work()
         except ObjectGone:
@@ -236,11 +276,14 @@ class Harness(Generic[C]):
             return self._report.failure_event(resource, error)
 
     def hold(self, resource: Resource, reason: str, message: str) -> Result:
-        """Say in Ready why nothing is done for the object; the status of Ready stays."""
+        """Set the reason and message of Ready to explain why the object is not being reconciled.
+
+        The condition's status (True, False or Unknown) does not change.
+        """
         return self._report.hold(resource, reason, message)
 
     def refuse(self, resource: Resource, error: Exception, *, told: bool = True) -> Result:
-        """Show a failure on the object and, if `told`, in an event."""
+        """Set Ready to False because of `error`. If `told` is true, also record a Warning event."""
         return self._report.failure(resource, error, event=told)
 
 

@@ -1,4 +1,4 @@
-"""What a handler reports back, and what the worker makes of it."""
+"""The results of a reconcile: `Outcome` from the handler, and `Result` for the work queue."""
 
 from dataclasses import dataclass, replace
 from typing import Self
@@ -6,11 +6,11 @@ from typing import Self
 
 @dataclass(frozen=True, slots=True)
 class Outcome:
-    """Reports the result of one `converge`.
+    """The result of a handler's `converge`, from which the harness sets the Ready condition.
 
-    `converged` is only said after the external state was read back or confirmed by the
-    server's own answer; the harness, never the handler, makes a Ready condition of it.
-    `requeue_after` in seconds; None takes the cadence of the phase.
+    `converged` may be True only if the handler has read the external state back, or the server's
+    response has confirmed it. `requeue_after` is the number of seconds until the next reconcile.
+    With None, the harness uses `Cadences.ready` or `Cadences.progressing`.
     """
 
     converged: bool
@@ -19,27 +19,28 @@ class Outcome:
     requeue_after: float | None = None
 
     def after(self, seconds: float) -> Self:
-        """Return this outcome with the next reconcile after `seconds`."""
+        """Return a copy of this outcome that requeues the object after `seconds`."""
         return replace(self, requeue_after=seconds)
 
 
 def converged(reason: str, message: str) -> Outcome:
-    """Report that the external state was seen to be what the object asks for."""
+    """Report that the external state was verified to match the spec."""
     return Outcome(True, reason, message)
 
 
 def progressing(reason: str, message: str) -> Outcome:
-    """Report that nothing failed, but that the external state is not right yet."""
+    """Report that nothing failed, but that the external state does not match the spec yet."""
     return Outcome(False, reason, message)
 
 
 @dataclass(frozen=True, slots=True)
 class Result:
-    """Says what becomes of the key after one pass.
+    """Whether and when an object is requeued after a reconcile.
 
-    With `rate_limited` it comes back after the queue's own back-off. Otherwise its failures
-    are forgotten, and it comes back after `requeue_after` seconds (None: when something
-    happens). `terminal` and `error` are for logs and metrics only.
+    With `rate_limited`, the object is requeued with the work queue's exponential back-off.
+    Otherwise its back-off is reset, and it is requeued after `requeue_after` seconds. If that is
+    None, no further reconcile is scheduled. The work queue ignores `terminal` and `error`, which
+    describe a failure for logs, metrics and the circuit breaker.
     """
 
     requeue_after: float | None = None
@@ -50,4 +51,5 @@ class Result:
 
 DONE = Result()
 AT_ONCE = Result(requeue_after=0.0)
-LATER = Result(rate_limited=True)  # no failure of the object: somebody else was faster
+LATER = Result(rate_limited=True)
+"""Retry with back-off without reporting a failure, for example after a write conflict."""

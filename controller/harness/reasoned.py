@@ -1,19 +1,24 @@
-"""Errors that carry the reason of a condition."""
+"""Errors that carry the reason and the message for an object's Ready condition."""
 
 import math
 from typing import Final, Self
 
 UNTIL_WOKEN: Final = math.inf
-"""In place of seconds: somebody else looks at the object again, as soon as it is worth while."""
+"""A retry delay that schedules no retry, because another component will enqueue the object.
+
+For example, the circuit breaker enqueues waiting objects when the external system recovers.
+"""
 
 
 class ReasonedError(Exception):
-    """Carries the reason and the message that the object's Ready condition shows.
+    """A failure with the reason and the message to show in the object's Ready condition.
 
-    The text is shown to people: it names the object, what is wrong and what to do next, and
-    never quotes a secret. `requeue_transient` retries on the transient cadence, even if the
-    reason is a terminal one. `after` are seconds that count instead of the
-    reason's own, or UNTIL_WOKEN.
+    People read the message, so it should name the object, what is wrong and what to do. It must
+    never contain a secret.
+
+    The reason normally decides when the object is retried. `requeue_transient` overrides that with
+    the interval `Cadences.transient`, even for a terminal reason. `after` overrides both with a
+    number of seconds, or with UNTIL_WOKEN.
     """
 
     def __init__(
@@ -31,26 +36,29 @@ class ReasonedError(Exception):
         self.after = after
 
     def looked_at_after(self, seconds: float) -> Self:
-        """Retry this failure after `seconds` instead of its reason's cadence, and return it."""
+        """Set this error's retry delay to `seconds`, overriding its reason's rule. Return self."""
         self.after = seconds
         return self
 
 
 def fail(reason: str, message: str, *, after: float | None = None) -> ReasonedError:
-    """Return a failure that is retried as the taxonomy says for its reason, or `after` seconds."""
+    """Return an error to raise from a handler, with the reason and message for Ready.
+
+    The object is retried after `after` seconds, or by the rule for `reason` if `after` is None.
+    """
     return ReasonedError(reason, message, after=after)
 
 
 def fail_requeue(reason: str, message: str) -> ReasonedError:
-    """Return a failure that shows `reason` and is retried on the transient cadence."""
+    """Return an error that is retried after `Cadences.transient` seconds, whatever its reason."""
     return ReasonedError(reason, message, requeue_transient=True)
 
 
 def reasoned(error: BaseException) -> ReasonedError | None:
-    """Return the first reasoned error of the chain of causes.
+    """Return the first ReasonedError among `error` and its causes, or None.
 
-    Only what was raised `from` another is its consequence: an error that merely came up while
-    another was handled is a fault of its own.
+    Only explicit causes (`raise ... from`) are followed. An error that merely occurred while a
+    ReasonedError was being handled is a separate fault, and must not take that error's reason.
     """
     seen: set[int] = set()
     found: BaseException | None = error
@@ -63,12 +71,12 @@ def reasoned(error: BaseException) -> ReasonedError | None:
 
 
 def reason_of(error: BaseException) -> str | None:
-    """Return the reason that an error carries, if any of its causes carries one."""
+    """Return the reason of the first ReasonedError among `error` and its causes, or None."""
     found = reasoned(error)
     return found.reason if found else None
 
 
 def requeue_transient_of(error: BaseException) -> bool:
-    """Tell whether the error asks for the transient cadence whatever its reason says."""
+    """Return whether the first ReasonedError in the chain of causes has `requeue_transient` set."""
     found = reasoned(error)
     return found.requeue_transient if found else False

@@ -1,4 +1,4 @@
-"""Path and form that `controller.api.reasons` had in 0.1.0."""
+"""Provides `controller.api.reasons` under the import path and in the form of version 0.1.0."""
 
 from dataclasses import dataclass
 
@@ -27,7 +27,10 @@ ORDINARY_WAIT_SECONDS = PATIENCE[Reason.DEPENDENCY_NOT_READY]
 
 @dataclass(frozen=True, slots=True)
 class Entry:
-    """Describes one reason. `ready` is the status of Ready that goes with it."""
+    """The documentation and retry rule of one condition reason.
+
+    `ready` is the status that the Ready condition has when it shows this reason.
+    """
 
     reason: Reason
     ready: str

@@ -1,4 +1,4 @@
-"""The protocol of this operator's handlers in 0.1.0."""
+"""Keeps the `Reconciler` protocol of version 0.1.0 importable."""
 
 from typing import Any, Protocol
 
@@ -6,4 +6,4 @@ from controller.harness.handler import Handler
 
 
 class Reconciler(Handler[Any], Protocol):
-    """Describes a handler with `deletion_policy` and `let_go`."""
+    """The name that version 0.1.0 used for a `Handler` with `deletion_policy` and `let_go`."""

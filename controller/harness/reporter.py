@@ -1,4 +1,4 @@
-"""Turns the end of a pass into conditions, an event and the time of the next pass."""
+"""Turns the result of a reconcile into conditions, events and the time of the next reconcile."""
 
 import logging
 from collections.abc import Iterable
@@ -31,21 +31,22 @@ _LOG = logging.getLogger("controller.harness.harness")
 
 
 def dry_run_message(words: str, annotation: str) -> str:
-    """Return the Ready message of a dry run, before it is cut to the limit."""
+    """Return the Ready message of a dry run. The caller cuts it to the maximum length."""
     return f"dry-run: {words}. Remove the annotation {annotation} to end the dry run"
 
 
 def describe_plan(plan: Iterable[str]) -> str:
-    """Return the words with which a dry run lists its changes."""
+    """Format a list of planned changes for the message of a dry run."""
     return f"would do: {'; '.join(plan) or 'nothing'}"
 
 
 class Reporter:
-    """Sets Ready at the end of a pass. One thread at a time works on an object.
+    """Sets the Ready condition and writes the status at the end of a reconcile.
 
-    A handler that stores the status earlier may set Ready too, but never to True.
+    A handler that writes the status earlier in the reconcile may set Ready too, but never to True.
+    If the status write fails, the failure is reported in an event and the Result requests a retry.
 
-    If the API server does not take a status, an event says so and the Result asks for a retry.
+    The caller must not report on the same object in two threads at once.
     """
 
     def __init__(self, config: HarnessConfig[Any]) -> None:
@@ -58,7 +59,7 @@ class Reporter:
         )
 
     def outcome(self, resource: Resource, outcome: Outcome) -> Result:
-        """Show what `converge` returned."""
+        """Set Ready from the Outcome of the handler's `converge`, and write the status."""
         config, done = self._config, outcome.converged
         beside = "" if done else config.conditions.emit_progressing
         self._observe_generation(resource, converged=done)
@@ -71,17 +72,17 @@ class Reporter:
         return self._write(resource, Result(requeue_after=after))
 
     def unchanged(self, resource: Resource) -> Result:
-        """Leave the conditions as they are, and store the rest of the status."""
+        """Write the status without changing its conditions."""
         return self._write(resource, DONE)
 
     def clear(self, resource: Resource) -> None:
-        """Remove our part of the status. Raises as `StatusWriter.clear` does."""
+        """Remove this operator's fields from the status. Errors of the write are raised."""
         self._status.clear(resource)
 
     # --- pause and dry-run ---------------------------------------------------------------
 
     def paused(self, resource: Resource) -> Result:
-        """Show that the object is paused."""
+        """Report in the Ready condition that the object is paused."""
         waits = ", and its deletion waits," if resource.deleting else ""
         message = (
             f"{resource.key} is paused: nothing is done for it{waits} until the annotation "
@@ -92,10 +93,11 @@ class Reporter:
         return self.hold(resource, self._config.paused_reason, message)
 
     def hold(self, resource: Resource, reason: str, message: str) -> Result:
-        """Change reason and message of Ready.
+        """Set the reason and message of Ready for an object that is not being reconciled.
 
-        Its status and generation stay, because nothing was observed. After a dry run it has no
-        generation, because a dry run verifies none.
+        The condition keeps its status and observedGeneration, because the external state was not
+        checked. If Ready was last set by a dry run, observedGeneration becomes 0, because a dry run
+        does not verify any generation.
         """
         ready = ready_of(resource.status)
         verified = ready.get("reason") != self._config.dry_run_reason
@@ -111,7 +113,7 @@ class Reporter:
         return self._write(resource, DONE)
 
     def dry_run(self, resource: Resource, words: str, retry: Result | None = None) -> Result:
-        """Show what would be done, in an event too if it is news."""
+        """Set Ready to the result of a dry run. Also record an event if the status has changed."""
         config, before = self._config, resource.recorded
         message = dry_run_message(words, config.dry_run_annotation)
         self._observe_generation(resource)
@@ -122,7 +124,10 @@ class Reporter:
         return result
 
     def dry_run_failure(self, resource: Resource, error: Exception) -> Result:
-        """Show that a real pass would fail, and plan again when that would be retried."""
+        """Report in a dry run that a real reconcile would fail with `error`.
+
+        The dry run is repeated at the time when the real reconcile would be retried.
+        """
         failure = self.explain(resource, error)
         retry = replace(self._retry(self._rule(resource, failure), None), terminal=False)
         return self.dry_run(resource, f"it would fail: {failure.reason}: {failure.message}", retry)
@@ -130,7 +135,10 @@ class Reporter:
     # --- failures ------------------------------------------------------------------------
 
     def failure(self, resource: Resource, error: Exception, *, event: bool = True) -> Result:
-        """Show why the object is not Ready."""
+        """Set Ready to False because of `error`, and return when to retry the object.
+
+        An error that `HarnessConfig.passing` accepts is retried without being reported.
+        """
         if self._config.passing(resource, error):
             return _quiet_retry(error)
         failure = self.explain(resource, error)
@@ -149,7 +157,7 @@ class Reporter:
         return replace(self.failure_event(resource, unwritten), error=error)
 
     def failure_event(self, resource: Resource, error: Exception) -> Result:
-        """Report a failure that the status cannot show."""
+        """Report a failure in an event instead of the status, and return when to retry."""
         if isinstance(error, StaleObject):
             return LATER
         if self._config.passing(resource, error):
@@ -157,22 +165,23 @@ class Reporter:
         return self._retry(self._rule(resource, self.warn(resource, error)), error)
 
     def warn(self, resource: Resource, error: Exception) -> ReasonedError:
-        """Send a Warning for the error, and return it with its reason."""
+        """Record a Warning event for `error`, and return the error as a ReasonedError."""
         failure = self.explain(resource, error)
         emit_warning(self._config.recorder, resource, failure.reason, failure.message)
         return failure
 
     def explain(self, resource: Resource, error: Exception) -> ReasonedError:
-        """Return the error with its reason. Log the traceback of an unexpected error."""
+        """Convert `error` to a ReasonedError. Log the traceback if the error is unexpected."""
         known = self._config.explain(error) or reasoned(error)
         if known is not None:
             return known
         if fault := _describe_crd_fault(resource, error):
             text = f"the status of {resource.key} cannot be written, because {fault}"
-            if self._config.recorder is None:  # the status cannot show it either
+            # Without an event recorder, the log is the only place left to report this.
+            if self._config.recorder is None:
                 _LOG.error("%s", text)
             return fail(self._config.failure_reason, text)
-        # An unknown error's own text may quote anything: only its type is shown.
+        # The text of an unexpected error may contain secrets, so the object shows only its type.
         _LOG.error("%s %s: an unexpected error", resource.kind, resource.key, exc_info=error)
         text = f"{resource.key}: unexpected {type(error).__name__}; see the log"
         return fail(self._config.failure_reason, text)
@@ -216,7 +225,10 @@ class Reporter:
     def _set_conditions(
         self, resource: Resource, reason: str, message: str, *, ready: bool, beside: str = ""
     ) -> None:
-        """Set Ready, and of the two conditions of the style only the one in `beside`."""
+        """Set Ready, and update the optional Progressing and Degraded conditions.
+
+        The condition type named by `beside` is set to True. Any other optional one is removed.
+        """
         now, style = self._config.clock.now, self._config.conditions
         set_condition(resource, READY, "True" if ready else "False", reason, message, now=now)
         for other in filter(None, (style.emit_progressing, style.emit_degraded)):
@@ -236,7 +248,7 @@ class Reporter:
 
 
 def _describe_crd_fault(resource: Resource, error: Exception) -> str:
-    """Say what the CRD lacks and how to add it; the text is empty for any other error."""
+    """Explain how to fix the CRD if it made a status write fail. Return "" for other errors."""
     if isinstance(error, StatusError) and error.kind is StatusKind.SCHEMA_MISMATCH:
         return (
             f"the CRD of {resource.kind} lacks a field: {quoted(error.message)}. "
@@ -246,6 +258,6 @@ def _describe_crd_fault(resource: Resource, error: Exception) -> str:
 
 
 def _quiet_retry(error: Exception) -> Result:
-    """Retry after the back-off, or after the time that the API server gave."""
+    """Return a Result that retries after the API server's Retry-After, or else with back-off."""
     asked = error.retry_after if isinstance(error, StatusError) else None
     return Result(requeue_after=asked, rate_limited=asked is None, error=error)

@@ -1,4 +1,4 @@
-"""One object as a handler sees it."""
+"""Defines `Resource`, the wrapper in which a handler receives a Kubernetes object."""
 
 from typing import Any
 
@@ -9,11 +9,11 @@ _OFF = frozenset({"", "0", "f", "false", "n", "no", "off"})
 
 
 class Resource:
-    """Holds one cached object and a draft of the status to write for it.
+    """A Kubernetes object, together with the status that the current reconcile will write.
 
-    `raw` and `metadata` are shared with the lister and never changed. `status` is this pass's own:
-    its values are replaced, never edited in place, so a shallow copy is enough. A Resource is not
-    thread-safe.
+    `raw` and `metadata` are shared with the informer cache, and must not be modified. `status` is a
+    shallow copy of the stored status, so replace its values instead of editing them in place. A
+    Resource is not thread-safe.
     """
 
     __slots__ = ("_recorded", "metadata", "raw", "status")
@@ -23,7 +23,7 @@ class Resource:
         self.status: Object = dict(self._recorded)
 
     def refreshed(self, raw: Object) -> None:
-        """Take the server's answer to a write. The draft of the status stays."""
+        """Switch to a newer version of the object from the API server, keeping `self.status`."""
         self.raw = raw
         self.metadata: Object = raw["metadata"]
         stored: Object = raw.get("status") or {}
@@ -31,62 +31,62 @@ class Resource:
 
     @property
     def namespace(self) -> str:
-        """Return the object's namespace."""
+        """The object's namespace, or "" if it has none."""
         return str(self.metadata.get("namespace", ""))
 
     @property
     def name(self) -> str:
-        """Return the object's name."""
+        """The object's name."""
         return str(self.metadata["name"])
 
     @property
     def key(self) -> str:
-        """Return `namespace/name`, the object's key in a queue."""
+        """The object's key in a work queue, in the form `namespace/name`."""
         return f"{self.namespace}/{self.name}"
 
     @property
     def kind(self) -> str:
-        """Return the object's kind."""
+        """The object's kind."""
         return str(self.raw.get("kind", ""))
 
     @property
     def uid(self) -> str:
-        """Return the uid, which differs from that of an earlier object of the same name."""
+        """The object's uid, which distinguishes it from an earlier object with the same name."""
         return str(self.metadata["uid"])
 
     @property
     def generation(self) -> int:
-        """Return the generation, which counts the changes of the spec."""
+        """The object's `metadata.generation`, which increases when the spec changes."""
         return int(self.metadata.get("generation", 0))
 
     @property
     def resource_version(self) -> str:
-        """Return the version, which changes with every write. Only compare it for equality."""
+        """The object's resourceVersion. It is opaque, so compare it only for equality."""
         return str(self.metadata["resourceVersion"])
 
     @property
     def labels(self) -> dict[str, str]:
-        """Return the object's labels."""
+        """The object's labels."""
         return self.metadata.get("labels") or {}
 
     @property
     def annotations(self) -> dict[str, str]:
-        """Return the object's annotations."""
+        """The object's annotations."""
         return self.metadata.get("annotations") or {}
 
     @property
     def finalizers(self) -> list[str]:
-        """Return all finalizers, those of other controllers too."""
+        """The object's finalizers, including those of other controllers."""
         return self.metadata.get("finalizers") or []
 
     @property
     def owners(self) -> list[Object]:
-        """Return the object's owner references."""
+        """The object's owner references."""
         return self.metadata.get("ownerReferences") or []
 
     @property
     def as_owner(self) -> Object:
-        """Return the owner reference for something that is to be deleted with this object."""
+        """An owner reference to this object, for dependents that are garbage-collected with it."""
         return {
             "apiVersion": self.raw["apiVersion"],
             "kind": self.kind,
@@ -97,26 +97,30 @@ class Resource:
 
     @property
     def deleting(self) -> bool:
-        """Tell whether the object was deleted and finalizers still hold it."""
+        """Whether the object is being deleted, which means that it has a deletionTimestamp."""
         return "deletionTimestamp" in self.metadata
 
     @property
     def created(self) -> str:
-        """Return the time of creation in RFC 3339 and whole seconds, which sorts as text."""
+        """The object's creationTimestamp. These RFC 3339 strings sort in chronological order."""
         return str(self.metadata.get("creationTimestamp", ""))
 
     @property
     def recorded(self) -> Object:
-        """Return the stored status, which is empty until an operator has written one."""
+        """The status as stored on the API server, without this reconcile's unwritten changes.
+
+        It is empty until an operator has written a status. The CRD's default status counts as
+        empty.
+        """
         return self._recorded
 
     @property
     def spec(self) -> Object:
-        """Return the spec, which is not validated."""
+        """The object's spec as a plain dictionary, which this class does not validate."""
         return self.raw.get("spec") or {}
 
     def asks_for(self, annotation: str) -> bool:
-        """Tell whether the object has this annotation with a value that does not mean "no"."""
+        """Return whether `annotation` is set to a value other than "", "false", "no" and so on."""
         return is_on(self.annotations.get(annotation))
 
     def __repr__(self) -> str:
@@ -124,13 +128,14 @@ class Resource:
 
 
 def is_on(word: str | None) -> bool:
-    """Tell whether an annotation like `paused` is on. Any value counts that does not mean "no".
+    """Return whether the value of a pause or dry-run annotation switches that mode on.
 
-    Both annotations hold the operator back, and somebody who writes "yes" wants that.
+    Any value counts as on, except "", "false", "no" and the like. Both modes stop the operator from
+    making changes, so on is the safe reading of an unexpected value.
     """
     return word is not None and word.strip().casefold() not in _OFF
 
 
 def _is_crd_default(status: Object) -> bool:
-    """Tell whether the only condition is a CRD's placeholder, which is dated 1970."""
+    """Return whether the status has only the CRD's default condition, which is dated 1970."""
     return [each.get("lastTransitionTime") for each in status.get("conditions") or ()] == [_EPOCH]

@@ -1,4 +1,8 @@
-"""Writes a status: the whole of ours, only when it changed, never over a newer object."""
+"""Writes an object's status by server-side apply.
+
+Each write contains all of the operator's status fields. The write is skipped if nothing has
+changed, and is abandoned if the object's spec has changed since it was read.
+"""
 
 from collections.abc import Callable, Collection
 
@@ -23,7 +27,7 @@ OnStatusWrite = Callable[[Resource, BaseException | None], None]
 
 
 class NoStatusSubresource(ApiFailure):
-    """The API server has the object, but answers 404 for its status."""
+    """The CRD has no status subresource, so the object exists but its `/status` returns 404."""
 
     def __init__(self, resource: Resource) -> None:
         super().__init__(
@@ -33,7 +37,11 @@ class NoStatusSubresource(ApiFailure):
 
 
 def ours(status: Object, types: Collection[str] | None = _USUAL_TYPES) -> Object:
-    """Return our part of a status: its fields, and the conditions of `types` (None for all)."""
+    """Return the part of a status that this operator writes.
+
+    That is all fields that are not None, and the conditions whose type is in `types`. If `types` is
+    None, all conditions are included.
+    """
     conditions = [
         c for c in status.get("conditions") or [] if types is None or c.get("type") in types
     ]
@@ -42,9 +50,9 @@ def ours(status: Object, types: Collection[str] | None = _USUAL_TYPES) -> Object
 
 
 class StatusWriter:
-    """Writes statuses by server-side apply. It is thread-safe.
+    """A thread-safe writer of object statuses, which uses server-side apply.
 
-    `on_status_write` observes the result of every write: None, or the error.
+    `on_status_write` is called after each write, with the object and the error or None.
     """
 
     def __init__(self, kube: ObjectClient, on_status_write: OnStatusWrite | None = None) -> None:
@@ -52,7 +60,7 @@ class StatusWriter:
         self._observe = on_status_write or (lambda _resource, _error: None)
 
     def observed_by(self, observer: OnStatusWrite) -> "StatusWriter":
-        """Return a writer that tells `observer` too."""
+        """Return a copy of this writer that also calls `observer` after each write."""
 
         def tell_both(resource: Resource, error: BaseException | None) -> None:
             self._observe(resource, error)
@@ -61,22 +69,26 @@ class StatusWriter:
         return StatusWriter(self._kube, tell_both)
 
     def persist(self, resource: Resource) -> bool:
-        """Write the draft of the status if it differs from what the server has. True if it did.
+        """Write `resource.status` if it differs from the stored status. Return whether it did.
 
-        After a conflict the object is read and the status sent once more, if the spec is still the
-        same. Raises ObjectGone, StaleObject and what the REST client raises.
+        After a conflict, the object is read again and the write is retried once, unless the spec
+        has changed. Raises ObjectGone, StaleObject and the errors of the REST client.
         """
-        if resource.status != resource.recorded:  # Most passes find nothing to do.
+        # Compare the whole status first, because that is cheap and most reconciles change nothing.
+        if resource.status != resource.recorded:
             wanted = ours(resource.status, self._kube.condition_types)
             if wanted != ours(resource.recorded, self._kube.condition_types):
                 self._apply_and_report(resource, wanted)
                 return True
         if self._kube.has_replaced(resource):
-            raise StaleObject  # The cache lacks our last write, whose event queues nothing.
+            # The comparison above used a cached copy that predates the operator's last status
+            # write. Request a retry, because the watch event for that write will not enqueue the
+            # object.
+            raise StaleObject
         return False
 
     def clear(self, resource: Resource) -> None:
-        """Remove our part of the status. Fields that others own stay."""
+        """Remove this operator's fields from the status. Fields of other field managers stay."""
         if resource.recorded:
             self._apply_and_report(resource, None)
         resource.status = {}
@@ -95,7 +107,9 @@ class StatusWriter:
                 resource.refreshed(self._kube.apply_status(resource, wanted))
             except StatusError as error:
                 if error.kind is StatusKind.NOT_FOUND:
-                    reread(self._kube, resource)  # raises ObjectGone, which is the usual cause
+                    # A 404 usually means that the object was deleted, and `reread` then raises
+                    # ObjectGone. If the object still exists, its CRD has no status subresource.
+                    reread(self._kube, resource)
                     raise NoStatusSubresource(resource) from None
                 if error.kind is not StatusKind.CONFLICT:
                     raise
@@ -109,7 +123,10 @@ class StatusWriter:
 def status_update_best_effort(
     writer: StatusWriter, resource: Resource
 ) -> ApiFailure | StaleObject | None:
-    """Call `persist` and return its error instead of raising it. Only ObjectGone is raised."""
+    """Write the status, and return an ApiFailure or StaleObject instead of raising it.
+
+    Return None on success. Other errors, such as ObjectGone and NotLeader, are still raised.
+    """
     try:
         writer.persist(resource)
     except (StaleObject, ApiFailure) as error:

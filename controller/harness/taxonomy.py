@@ -1,4 +1,4 @@
-"""What becomes of an object that failed, by the reason of the failure."""
+"""The retry rules, which decide from a failure's reason when the object is reconciled again."""
 
 import enum
 from collections.abc import Mapping
@@ -6,16 +6,22 @@ from dataclasses import dataclass, fields
 
 
 class Disposition(enum.Enum):
-    """Says how a failure is looked at again."""
+    """How a failed reconcile is retried."""
 
-    TERMINAL = "Terminal"  # stays until something changes; looked at again after a long while
-    FIXED_REQUEUE = "FixedRequeue"  # after a fixed time
-    BACKOFF = "Backoff"  # after the queue's exponential back-off
+    TERMINAL = "Terminal"
+    """Retry after a long interval, because the failure lasts until its cause is fixed."""
+    FIXED_REQUEUE = "FixedRequeue"
+    """Retry after a fixed interval."""
+    BACKOFF = "Backoff"
+    """Retry with the work queue's exponential back-off."""
 
 
 @dataclass(frozen=True, slots=True)
 class Rule:
-    """Gives a reason its disposition. `seconds` overrides the cadence of its phase."""
+    """How failures with one reason are retried.
+
+    `seconds` overrides the default interval from `Cadences`. BACKOFF ignores it.
+    """
 
     disposition: Disposition
     seconds: float | None = None
@@ -26,7 +32,7 @@ _UNSET = Rule(Disposition.BACKOFF)
 
 @dataclass(frozen=True, slots=True, init=False)
 class Taxonomy:
-    """Maps each reason to its rule; a reason that is not listed takes `default`."""
+    """The retry rule for each failure reason. A reason that is not listed uses `default`."""
 
     rules: Mapping[str, Rule]
     default: Rule
@@ -34,7 +40,7 @@ class Taxonomy:
     def __init__(
         self, rules: Mapping[str, Rule | Disposition], default: Rule | Disposition = _UNSET
     ) -> None:
-        """Take a Disposition as a Rule without seconds. Raises TypeError for anything else."""
+        """Accept a Rule or a bare Disposition for each reason. Raise TypeError for other values."""
         object.__setattr__(self, "rules", {reason: _rule(each) for reason, each in rules.items()})
         object.__setattr__(self, "default", _rule(default))
 
@@ -42,11 +48,14 @@ class Taxonomy:
         return reason in self.rules
 
     def of(self, reason: str) -> Rule:
-        """Return the rule of a reason."""
+        """Return the retry rule for `reason`, or the default rule if the reason is not listed."""
         return self.rules.get(reason, self.default)
 
     def overridden_by(self, other: "Taxonomy") -> "Taxonomy":
-        """Let `other` decide the reasons that it lists, or all if it was given a default."""
+        """Return these rules merged with those of `other`, which take precedence.
+
+        If `other` was given its own default, it covers every reason and is returned unchanged.
+        """
         if other.default is not _UNSET:
             return other
         return Taxonomy({**self.rules, **other.rules}, self.default)
@@ -62,10 +71,11 @@ def _rule(given: object) -> Rule:
 
 @dataclass(frozen=True, slots=True)
 class Cadences:
-    """Holds the seconds until the next reconcile, for each phase.
+    """The default seconds until an object's next reconcile, for each result of a reconcile.
 
-    `ready` is for converged objects and `terminal` for terminal failures; 0 means only after a
-    change. Unfinished work must come back, so for the other two 0 means the default.
+    `ready` applies to converged objects, and `terminal` to terminal failures. For these two, 0
+    disables the periodic reconcile. `progressing` applies to unfinished work, and `transient` to
+    failures with a fixed retry interval. These two must be retried, so 0 selects the default value.
     """
 
     ready: float = 600.0
