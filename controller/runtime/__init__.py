@@ -1,7 +1,17 @@
-"""The process of an operator: caches, leader election, probes, metrics and a clean end.
+"""Runs an operator as a process, with informers, leader election, probes and metrics.
 
-`Runtime` is the entry point; see docs/own-operator.md. It runs on the `Runner`, as the lldap
-operator's manager does.
+`controller.harness` reconciles a single object. This package supplies the process around it.
+
+- `Runtime` builds a complete operator from handlers and environment variables. It is meant for
+  people who write their own operator; see docs/own-operator.md.
+- `Runner` owns the process's threads and shuts them down in order. Both `Runtime` and the lldap
+  operator's `controller.manager` use it.
+
+For example, an author creates a `Runtime`, calls `add_controller` for each kind, and calls `run`.
+The process serves its probes, fills the informer caches, acquires the Lease and starts the workers.
+On SIGTERM it lets the running reconciles finish, releases the Lease and exits.
+
+Read `runtime.py` first.
 """
 
 from controller.runtime.runtime import Runtime

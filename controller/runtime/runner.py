@@ -1,4 +1,4 @@
-"""Owns the threads of an operator's process, and ends them in order."""
+"""Starts the threads of an operator's process, and shuts them down in order."""
 
 import logging
 import threading
@@ -13,56 +13,80 @@ from informers import SharedInformer
 
 _LOG = logging.getLogger("controller.manager")
 
-STOP_SECONDS = 4.5  # from the signal to the end; 5 are promised, on a busy machine too
-GRACE_SECONDS = 3.2  # of these for the work in hand; then its connections are closed
-JOIN_SECONDS = 0.5  # kept for the last threads
-FLUSH_SECONDS = 1.0  # for the last events
-FIRST_POLL_SECONDS = 0.002  # it doubles from there: most phases are short
-POLL_SECONDS = 0.05  # between two looks whether the next phase may begin
-IDLE_SECONDS = 0.25  # between two looks whether the process is to end; part of the 5 seconds
+STOP_SECONDS = 4.5
+"""The time limit for the shutdown.
+
+The process must exit within 5 seconds of a signal, so this leaves a margin for a busy machine.
+"""
+GRACE_SECONDS = 3.2
+"""How long running reconciles may continue at shutdown before their connections are closed."""
+JOIN_SECONDS = 0.5
+"""The part of STOP_SECONDS that is reserved for joining the remaining threads."""
+FLUSH_SECONDS = 1.0
+"""How long the shutdown may spend on sending the remaining Kubernetes events."""
+FIRST_POLL_SECONDS = 0.002
+"""The first polling interval of `Runner.until`, which doubles after each poll.
+
+It starts small because most waits during startup are short.
+"""
+POLL_SECONDS = 0.05
+"""The longest polling interval while startup waits for a step, such as the informers' sync."""
+IDLE_SECONDS = 0.25
+"""How often the main thread checks for a stop request once the operator is running.
+
+This delay counts towards the 5 seconds within which the process must exit after a signal.
+"""
 
 
 class Stop:
-    """Asked to end, or has lost its Lease. Any thread; `request` also from a signal handler.
+    """Records that the process must exit, because it was asked to or has lost its Lease.
 
-    A signal handler runs between any two steps of the main thread, which may hold any lock: so
-    nothing here takes one.
+    Any thread may call the methods, and a signal handler may call `request`. This class takes no
+    lock, because a signal handler can interrupt the main thread while that thread holds the lock,
+    which would deadlock.
     """
 
     def __init__(self) -> None:
         self._requested = False
         self.lease_lost: str | None = None
-        """Why; None while that has not happened."""
+        """The explanation of why the Lease was lost, or None if it has not been lost."""
 
     def request(self) -> None:
-        """Finish the work in hand, then end."""
+        """Request a graceful shutdown, which gives running reconciles time to finish."""
         self._requested = True
 
     def lose(self, why: str) -> None:
-        """Another replica may be at work: end at once."""
+        """Request an immediate shutdown, because the Lease is lost and another replica may lead."""
         self.lease_lost = why
 
     @property
     def wanted(self) -> bool:
-        """Whether the process is to end."""
+        """Whether a shutdown was requested or the Lease was lost."""
         return self._requested or self.lease_lost is not None
 
 
 def check_listed(informer: SharedInformer) -> str | None:
-    """Say why the informer keeps its replica from being ready, if it does."""
+    """Return why the informer has not finished its initial list, or None if it has.
+
+    This is a readiness check.
+    """
     if informer.has_synced():
-        return None  # a replica does not become better by being taken out of service
+        # Errors after the initial list are ignored, because marking the replica unready would not
+        # help it to recover.
+        return None
     error = informer.last_error
     return "not listed yet" if error is None else f"cannot be listed: {error}"
 
 
 class Runner:
-    """Runs any operator until it is stopped, loses its Lease, or one of its threads dies.
+    """Runs an operator until it is stopped, loses its Lease, or one of its threads dies.
 
-    It stops the workers, then the informers, then the rest. The Lease is given back only when no
-    work is left: a call that had to be cut off may still be carried out.
+    The shutdown stops the workers first, then the informers, then the remaining threads. The Lease
+    is released only if all workers have finished, because the server may still execute a request
+    that was cut off.
 
-    Call `run` once. The checks are thread-safe; the other methods are for its `start`.
+    Call `run` once. The liveness checks are thread-safe. `serve`, `lead` and `until` are meant for
+    the `start` function that is passed to `run`.
     """
 
     def __init__(
@@ -75,7 +99,11 @@ class Runner:
         close_api: Callable[[], None],
         close_external: Callable[[], None] = lambda: None,
     ) -> None:
-        """The two functions end the calls to the API server and to the external system."""
+        """Create a runner that has no threads yet.
+
+        At shutdown, `close_api` is called to abort requests to the API server, and `close_external`
+        to abort requests to the external system.
+        """
         self._stop = stop
         self._elector = elector
         self._recorder = recorder
@@ -84,13 +112,15 @@ class Runner:
         self._close_external = close_external
         self._listening: list[HTTPServer] = []
         self.workers = Loops(clock)
-        self.watching = Loops(clock)  # the API server's objects, and the external system
-        self._talking = Loops(clock)  # until the end: servers and events
+        # These threads watch the Kubernetes objects and the external system.
+        self.watching = Loops(clock)
+        # These threads serve HTTP and send events. They keep running while the workers finish.
+        self._talking = Loops(clock)
         self._election = Loops(clock)
         self._all = (self.workers, self.watching, self._talking, self._election)
 
     def liveness(self) -> dict[str, Check]:
-        """Checks of what a new start mends."""
+        """Return the liveness checks by name. They detect faults that a restart would fix."""
         return {"threads": self._check_threads, "leader": self._elector.check}
 
     def _check_threads(self) -> str | None:
@@ -102,9 +132,10 @@ class Runner:
         return [name for loops in self._all for name in loops.failed]
 
     def run(self, start: Callable[[], bool]) -> int:
-        """Call `start`, which tells whether work has begun, and wait for the end.
+        """Call `start`, block until the process must exit, and then shut down.
 
-        Return the exit code: 1 if the Lease was lost or a thread died, otherwise 0.
+        `start` returns False if startup was abandoned, and the shutdown then begins at once. Return
+        the exit code, which is 1 if the Lease was lost or a thread died, and otherwise 0.
         """
         try:
             self._talking.run("events", self._recorder.step)
@@ -118,7 +149,7 @@ class Runner:
         return 1 if self._failed else 0
 
     def serve(self, server: HTTPServer) -> None:
-        """Answer the server's requests, and close it at the end."""
+        """Run the HTTP server in a background thread, and close it at shutdown."""
         self._listening.append(server)
         self._talking.run(f"http-{server.server_port}", server.step)
 
@@ -128,9 +159,11 @@ class Runner:
         has_synced: Callable[[], bool],
         run: Callable[[SharedInformer, Loops], None] = run_informer,
     ) -> bool:
-        """Fill the caches, then wait until this replica may write. False if the process is to end.
+        """Start the informers, wait for their caches, then wait until this replica may write.
 
-        A replica whose caches stay empty never takes the Lease from a replica that could work.
+        Return False if the process must exit first. The election starts only after the caches have
+        synced, so that a replica that cannot list objects does not take the Lease from a healthy
+        replica.
         """
         for informer in informers:
             run(informer, self.watching)
@@ -144,7 +177,7 @@ class Runner:
         return term is not None and self._clock.monotonic() >= term.may_work_at
 
     def until(self, condition: Callable[[], bool], pause_seconds: float = POLL_SECONDS) -> bool:
-        """Wait for a condition; False if the process is to end first, or a thread has died."""
+        """Poll until `condition` is true. Return False if a stop is requested or a thread dies."""
         pause, seconds = threading.Condition(), FIRST_POLL_SECONDS
         while not self._stop.wanted and not self._failed:
             if condition():
@@ -154,10 +187,10 @@ class Runner:
             seconds = min(2 * seconds, pause_seconds)
         return False
 
-    # --- the end ---------------------------------------------------------------------------
+    # --- shutdown --------------------------------------------------------------------------
 
     def _shut_down(self) -> None:
-        """End everything in less than STOP_SECONDS."""
+        """Stop all threads and close all connections, within STOP_SECONDS."""
         end = self._clock.monotonic() + STOP_SECONDS
         self.workers.stop()
         idle = self.workers.join(0.0 if self._stop.lease_lost else GRACE_SECONDS)
@@ -168,7 +201,8 @@ class Runner:
         if not idle:
             _LOG.warning("calls are still under way and are cut off; the Lease is left to run out")
         elif self._stop.lease_lost is None:
-            # In a thread, for no server is waited for.
+            # Release the Lease and send the last events in a separate thread, so that an
+            # unresponsive API server cannot delay the exit beyond the deadline.
             farewell = threading.Thread(target=self._say_farewell, name="farewell", daemon=True)
             farewell.start()
             farewell.join(end - JOIN_SECONDS - self._clock.monotonic())
@@ -176,7 +210,7 @@ class Runner:
         self._join_all()
 
     def _say_farewell(self) -> None:
-        """Give the Lease back and send the last events."""
+        """Release the Lease and send the remaining events."""
         if self._election.join(STOP_SECONDS):
             self._elector.release()
         if self._talking.join(STOP_SECONDS):
@@ -190,5 +224,7 @@ class Runner:
             running += loops.running
         for server in self._listening:
             server.server_close()
-        if running:  # daemon threads in calls that cannot be cut off: they end with the process
+        # Threads that are still running are blocked in calls that cannot be aborted. They are
+        # daemon threads, so they end with the process.
+        if running:
             _LOG.warning("still in a call at the end: %s", ", ".join(running))

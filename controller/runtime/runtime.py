@@ -1,4 +1,4 @@
-"""Puts an operator together from its handlers and the environment."""
+"""Builds a complete operator from its handlers and from environment variables."""
 
 import logging
 import os
@@ -29,14 +29,15 @@ TIMES: Final = Times(lease=15, renew=10.0, retry=2.0, call=8.0)
 class Runtime:
     """Runs controllers for the namespaced kinds of one API group, in all namespaces.
 
-    Add the controllers, then call `run` in the main thread. `kube` and `rest` refuse to write
-    unless this replica leads.
+    Add the controllers, then call `run` in the main thread. The clients `kube` and `rest` refuse to
+    write unless this replica is the leader.
     """
 
     def __init__(self, name: str, api_version: str, plurals: Mapping[str, str]) -> None:
-        """Take the name of the operator and of its Lease, and the plural of each kind.
+        """Read the settings from the environment, and create the clients and informers.
 
-        Raises ConfigError for a wrong variable or kubeconfig.
+        `name` is the name of the operator and of its Lease. `plurals` maps each kind to its plural
+        name. Raises ConfigError if an environment variable or the kubeconfig is invalid.
         """
         settings = load_some(VARIABLES, os.environ, {}, detect(os.environ, terminal=False))
         self._settings = settings
@@ -96,7 +97,11 @@ class Runtime:
         secret_names: Callable[[h.Resource], Iterable[str]] | None = None,
         tuning: h.ControllerTuning | None = None,
     ) -> h.Controller:
-        """Reconcile an object of `kind` when it, or a Secret that it names, has changed."""
+        """Add a controller that reconciles the objects of `kind` with `handler`.
+
+        `secret_names` returns the names of the Secrets that an object refers to. If it is given, a
+        change of such a Secret also triggers a reconcile of the object.
+        """
         harness, informer = h.Harness(config), self.informers[kind]
 
         def reconcile(resource: h.Resource) -> h.Result:
@@ -121,17 +126,22 @@ class Runtime:
         return controller
 
     def add_informer(self, path: str, *, metadata_only: bool = False) -> SharedInformer:
-        """Cache the objects of a further kind, given a path such as /api/v1/configmaps."""
+        """Add an informer for another kind, given its API path such as /api/v1/configmaps."""
         return self._add_informer(path, ListWatch(self.rest, path, metadata_only=metadata_only))
 
     def read_secret(self, namespace: str, name: str, key: str) -> str:
-        """Read one value from the API server, as text. Fails with the reason SecretNotFound."""
+        """Read one key of a Secret from the API server, and return its value as text.
+
+        Raises a ReasonedError with the reason SecretNotFound if the Secret or the key is missing,
+        or if the value is not UTF-8.
+        """
         return read_secret(self.rest, namespace, name, key)
 
     def check_lease(self, timeout: float = TIMES.call) -> None:
-        """Raise NotLeader unless this replica leads for at least `timeout` more seconds.
+        """Raise NotLeader unless this replica holds the Lease for at least `timeout` more seconds.
 
-        Raises ValueError for a timeout that not even a new Lease covers.
+        Raises ValueError if `timeout` is so long that even a freshly renewed Lease would not cover
+        it.
         """
         if timeout >= TIMES.usable:
             raise ValueError(
@@ -140,9 +150,10 @@ class Runtime:
         self._elector.check_lease(timeout)
 
     def run(self) -> int:
-        """Work until SIGTERM or SIGINT. Return 0, or 1 if the Lease was lost or a thread died.
+        """Run the operator until SIGTERM or SIGINT, and return the exit code.
 
-        Raises ConfigError if an address cannot be listened on.
+        The code is 1 if the Lease was lost or a thread died, and otherwise 0. Raises ConfigError if
+        the metrics or health address cannot be bound.
         """
         logging.basicConfig(level=logging.INFO, format="%(asctime)s %(levelname)s %(message)s")
         for number in (signal.SIGTERM, signal.SIGINT):
@@ -177,7 +188,7 @@ class Runtime:
         source = ListWatch(self.rest, "/api/v1/secrets", metadata_only=True)
         return self._add_informer("Secret", source, transform=identity_only)
 
-    def _add_informer(self, name: str, source: ListWatch, **options: Any) -> SharedInformer:  # noqa: ANN401 - those of SharedInformer
+    def _add_informer(self, name: str, source: ListWatch, **options: Any) -> SharedInformer:  # noqa: ANN401 - passed on to SharedInformer
         metrics = self._informer_metrics
         informer = SharedInformer(
             source, name=name, clock=self._clock, random=self._rng, metrics=metrics, **options
@@ -186,5 +197,8 @@ class Runtime:
         return informer
 
     def _is_untouched(self) -> bool:
-        """Tell whether no replica has written a status, so that no former leader is waited for."""
+        """Return whether no object has a status yet, which suggests that no replica has ever led.
+
+        The first leader then does not need to wait for a former leader's requests to finish.
+        """
         return not any("status" in obj for i in self.informers.values() for obj in i.store.list())

@@ -8,7 +8,11 @@ from informers import RestClient, StatusError, StatusKind
 
 
 def read_secret(rest: RestClient, namespace: str, name: str, key: str) -> str:
-    """Return one value as text. Fail with SecretNotFound if there is no such text."""
+    """Read one key of a Secret from the API server, and return its value as text.
+
+    Raises a ReasonedError with the reason SecretNotFound if the Secret or the key is missing, or if
+    the value is not UTF-8.
+    """
     path = f"/api/v1/namespaces/{path_segment(namespace)}/secrets/{path_segment(name)}"
     try:
         if name:  # Without a name, the request would list all Secrets.
@@ -26,6 +30,9 @@ def read_secret(rest: RestClient, namespace: str, name: str, key: str) -> str:
 
 
 def identity_only(secret: Object) -> Object:
-    """Keep only a Secret's identity and version. kubectl copies its values into an annotation."""
+    """Reduce a Secret to its name, namespace, uid and resourceVersion, for the informer cache.
+
+    The annotations are dropped too, because `kubectl apply` copies the Secret's values into one.
+    """
     kept = ("name", "namespace", "uid", "resourceVersion")
     return {"metadata": {name: secret["metadata"].get(name) for name in kept}}
