@@ -1,38 +1,42 @@
-"""The clock that the controller is given: monotonic time, wall time, waiting."""
+"""An injectable clock that provides monotonic time, wall-clock time and timed waits."""
 
 import datetime
 import threading
 import time
 from typing import Protocol
 
-# Linux: time that also counts while the machine is suspended. A leader that slept through its
-# lease with the lid closed must not wake up believing that no time has passed.
+# On Linux, CLOCK_BOOTTIME keeps counting while the machine is suspended. Without it, a leader could
+# resume after its Lease has expired and believe that the Lease is still valid.
 _MONOTONIC_CLOCK = getattr(time, "CLOCK_BOOTTIME", time.CLOCK_MONOTONIC)
 
 STEP_SECONDS = 5.0
-"""The smallest gain of the wall clock that counts as a step."""
+"""The smallest forward jump of the wall clock that `ClockSteps` reports."""
 
 
 def micro_time(moment: datetime.datetime) -> str:
-    """A time as Leases and events want it: with exactly six decimals, else 422 or 400."""
+    """Format a UTC time as a Kubernetes MicroTime, which Leases and events use.
+
+    The API server rejects the value with 400 or 422 unless it has exactly six decimals.
+    """
     return moment.strftime("%Y-%m-%dT%H:%M:%S.%fZ")
 
 
 class Clock(Protocol):
-    """Time as an argument, so that a test can move it."""
+    """A source of time that is passed as an argument, so that tests can substitute a fake clock."""
 
     def monotonic(self) -> float:
-        """Seconds from some fixed moment; never jumps."""
+        """Return the seconds since an arbitrary moment, unaffected by changes of the wall clock."""
         ...
 
     def now(self) -> datetime.datetime:
-        """The wall clock in UTC, for people and for the wire; may jump."""
+        """Return the wall-clock time in UTC. It can jump, so use `monotonic` for durations."""
         ...
 
     def wait(self, condition: threading.Condition, timeout: float | None) -> None:
-        """Wait on `condition`, which the caller holds, until notified or `timeout` seconds passed.
+        """Wait until `condition` is notified or `timeout` seconds have passed.
 
-        May return early: the caller looks again at what it waits for.
+        The caller must hold the condition's lock. The wait may end early, so the caller must check
+        again whether the awaited state has been reached.
         """
         ...
 
@@ -43,15 +47,15 @@ class SystemClock:
     __slots__ = ()
 
     def monotonic(self) -> float:
-        """Seconds from some fixed moment, time in suspend included where the system can."""
+        """Return the seconds since an arbitrary moment. On Linux, time in suspend is included."""
         return time.clock_gettime(_MONOTONIC_CLOCK)
 
     def now(self) -> datetime.datetime:
-        """The wall clock in UTC."""
+        """Return the wall-clock time in UTC."""
         return datetime.datetime.now(datetime.UTC)
 
     def wait(self, condition: threading.Condition, timeout: float | None) -> None:
-        """Wait on `condition`, which the caller holds; None waits for a notification."""
+        """Wait on `condition`, whose lock the caller holds. A `timeout` of None means no limit."""
         if timeout is None:
             condition.wait()
         elif timeout > 0:
@@ -59,22 +63,23 @@ class SystemClock:
 
 
 class ClockSteps:
-    """Detects forward steps of the wall clock, as when NTP corrects it after a boot.
+    """Detects forward jumps of the wall clock, as when NTP corrects it after a boot.
 
-    A backward step needs no handling: a timer then fires early, and is set again. This class is
-    not thread-safe.
+    Backward jumps need no handling, because a timer for a wall-clock time then fires early and is
+    simply set again. This class is not thread-safe.
     """
 
     def __init__(self, clock: Clock) -> None:
         self._clock = clock
         self._lowest_offset = self._offset()
         self.count = 0
-        """The number of steps that were detected."""
+        """The number of forward jumps that have been detected so far."""
 
     def detect(self) -> bool:
-        """Return whether the wall clock has gained on the monotonic clock since the last step.
+        """Return whether the wall clock has jumped forward since the last detected jump.
 
-        Small gains add up until they reach STEP_SECONDS.
+        A jump is measured against the monotonic clock. Small jumps add up until they reach
+        STEP_SECONDS.
         """
         offset = self._offset()
         if offset - self._lowest_offset < STEP_SECONDS:

@@ -1,8 +1,8 @@
-"""Leader election on a Lease, by client-go's contract: of several replicas one may write.
+"""Leader election with a Lease, as in client-go, so that only one replica writes.
 
-A replica compares no times with its own clock: another one is alive as long as its record in the
-Lease changes. A leader leaves the last 1/15 of its lease unused, since clocks may run at different
-rates. See docs/adr/0001-leader-election.md.
+A replica never compares the timestamps in the Lease with its own clock. It considers the holder
+alive as long as the Lease keeps changing. The leader does not write during the last 1/15 of the
+lease duration, because clocks may run at different rates. See docs/adr/0001-leader-election.md.
 """
 
 import logging
@@ -16,19 +16,25 @@ from urllib.parse import quote
 from controller.configuration.config import Config
 from controller.configuration.contradictions import LEASE_MARGIN
 from controller.process.clock import Clock, micro_time
-from controller.process.errors import NotLeader as NotLeader  # noqa: PLC0414 - exported
+from controller.process.errors import NotLeader as NotLeader  # noqa: PLC0414 - re-exported
 from controller.process.loop import FOREVER
 from informers import ApiFailure, Object, RestClient, StatusError, StatusKind, UnexpectedAnswer
 from informers.objects import resource_version_of
 
 _logger = logging.getLogger(__name__)
 
-_JITTER: Final = 1.2  # candidates wait RETRY * [1, 2.2): they must not come all at once
+_JITTER: Final = 1.2
+"""Candidates wait 1 to 2.2 times the retry period, so that they do not all try at once."""
 
 
 @dataclass(frozen=True, slots=True)
 class Times:
-    """The four numbers of an election, in seconds; their rules are those of the configuration."""
+    """The durations of the leader election, in seconds.
+
+    `lease` is the lease duration. `renew` is how long a leader tries to renew before it gives up.
+    `retry` is the period between attempts. `call` is the timeout of one write by the leader. This
+    class does not validate them; `controller.configuration` does that for the settings.
+    """
 
     lease: int
     renew: float
@@ -37,28 +43,35 @@ class Times:
 
     @classmethod
     def of(cls, config: Config) -> "Times":
-        """As configured."""
+        """Read the durations from the operator's settings."""
         return cls(
             config.lease_seconds, config.renew_seconds, config.retry_seconds, config.call_seconds
         )
 
     @property
     def usable(self) -> float:
-        """How long after a renewal was sent the leader may still be at work."""
+        """The seconds for which the leader may keep writing after it sent a successful renewal."""
         return self.lease - self.lease / LEASE_MARGIN
 
     @property
     def request(self) -> float:
-        """Deadline of a request of the election: after one that hangs there is time for another."""
+        """The timeout of one request for the Lease.
+
+        It is half of the renew deadline, so that there is time to retry a request that hangs. The
+        minimum is one second.
+        """
         return max(1.0, self.renew / 2)
 
 
 @dataclass(frozen=True, slots=True)
 class Term:
-    """Being leader. Both moments are of the monotonic clock.
+    """The period in which this replica is the leader. Both times are from the monotonic clock.
 
-    may_work_at: from when on the leader may write; before that it reads.
-    renewed_at: when the last renewal that succeeded was SENT; the server saw it later.
+    `may_work_at` is the time from which the leader may write. Until then, requests of the previous
+    leader may still be in flight.
+
+    `renewed_at` is the time at which the last successful renewal was sent. Counting from then is
+    safe, because other replicas saw the renewal later.
     """
 
     may_work_at: float
@@ -66,22 +79,28 @@ class Term:
 
 
 class Metrics(Protocol):
-    """Told what the election does. Must not block."""
+    """The metrics of the leader election. Its methods must not block."""
 
     def leading(self, lease: str, *, leader: bool) -> None:
-        """leader_election_master_status."""
+        """Set the gauge `leader_election_master_status` to whether this replica is the leader."""
 
     def slow_path(self, lease: str) -> None:
-        """leader_election_slowpath_total: the leader had to read the Lease before renewing it."""
+        """Count a renewal that had to read the Lease first (`leader_election_slowpath_total`)."""
 
 
 RELEASED_SECONDS: Final = 1
-"""Duration in a released Lease, as client-go writes it: the server does not take 0."""
+"""The `leaseDurationSeconds` of a released Lease.
+
+client-go writes 1 too, because the API server rejects 0.
+"""
 
 
 @dataclass(frozen=True, slots=True)
 class LeaseRecord:
-    """What a Lease says. Times are text: they are never compared with a clock, only for change."""
+    """The spec of a Lease.
+
+    Timestamps are kept as strings, because they serve only to detect that the Lease has changed.
+    """
 
     holder: str
     duration: int
@@ -91,11 +110,15 @@ class LeaseRecord:
 
     @property
     def released(self) -> bool:
-        """Whether a holder gave it back; an empty holder alone may be anybody's edit."""
+        """Whether the last holder released the Lease.
+
+        An empty holder alone does not show that, because a person may have cleared the field while
+        the leader is still running.
+        """
         return not self.holder and self.duration == RELEASED_SECONDS
 
     def spec(self) -> Object:
-        """The record as it goes into `spec`."""
+        """Return these values as the `spec` of a Lease."""
         return {
             "holderIdentity": self.holder,
             "leaseDurationSeconds": self.duration,
@@ -107,18 +130,18 @@ class LeaseRecord:
 
 @dataclass(frozen=True, slots=True)
 class Lease:
-    """A Lease as the server gave it, and its record."""
+    """A Lease as the API server returned it (`raw`), together with its parsed spec (`record`)."""
 
     raw: Object
     record: LeaseRecord
 
 
 class LeaseLock:
-    """One named Lease. One thread at a time.
+    """Reads and writes one Lease. This class is not thread-safe.
 
-    Every update carries the resourceVersion of the Lease that it is computed from, so that of two
-    candidates one is refused. All methods raise ApiFailure; an answer that does not show what was
-    written is UnexpectedAnswer.
+    Each update carries the resourceVersion that it is based on, so if two candidates race, the API
+    server rejects one of them. Requests raise ApiFailure. A write raises UnexpectedAnswer if the
+    response does not contain the values that were written.
     """
 
     def __init__(self, client: RestClient, namespace: str, name: str) -> None:
@@ -132,7 +155,7 @@ class LeaseLock:
         return f"Lease {self.namespace}/{self.name}"
 
     def get(self, timeout: float) -> Lease | None:
-        """The Lease now; None if there is none."""
+        """Read the Lease from the API server. Return None if it does not exist."""
         try:
             return _lease_of(self._client.get(self._path, timeout=timeout))
         except StatusError as error:
@@ -141,7 +164,7 @@ class LeaseLock:
             raise
 
     def write(self, old: Lease | None, record: LeaseRecord, timeout: float) -> Lease:
-        """Put `record` in the place of `old`, or into a new Lease if there is none."""
+        """Update the Lease `old` with `record`, or create the Lease if `old` is None."""
         if old is None:
             body = {
                 "apiVersion": "coordination.k8s.io/v1",
@@ -151,7 +174,7 @@ class LeaseLock:
             }
             answer = self._client.post(self._collection, body, timeout=timeout)
         else:
-            # What others put into the Lease stays.
+            # Keep the labels, annotations and spec fields that other clients have set.
             body = {**old.raw, "spec": {**(old.raw.get("spec") or {}), **record.spec()}}
             answer = self._client.put(self._path, body, timeout=timeout)
         lease = _lease_of(answer)
@@ -179,46 +202,46 @@ def _lease_of(raw: Object) -> Lease:
 
 
 class NoElection:
-    """LEADER_ELECT=false: this process leads from its first step on and nobody looks.
+    """Replaces the leader election when LEADER_ELECT=false. This process leads without a Lease.
 
-    Whoever switches the election off promises that there is one replica.
+    Nothing then stops two replicas from writing at once, so only one replica may be deployed.
     """
 
     def __init__(self, clock: Clock) -> None:
         self._clock = clock
         self.term: Term | None = None
 
-    def check_lease(self, timeout: float) -> None:  # noqa: ARG002 -- as LeaderElector has it
-        """Raise NotLeader before the first step."""
+    def check_lease(self, timeout: float) -> None:  # noqa: ARG002 -- same signature as LeaderElector
+        """Raise NotLeader if `step` has not been called yet."""
         if self.term is None:
             msg = "this process has not begun to work"
             raise NotLeader(msg)
 
     def check(self) -> str | None:
-        """All is well."""
+        """Return None, because without a Lease the liveness check cannot fail."""
         return None
 
     def step(self) -> float:
-        """Begin to lead."""
+        """Become the leader at once. No further step is needed."""
         now = self._clock.monotonic()
         self.term = Term(now, now)
         return FOREVER
 
     def release(self) -> None:
-        """Nobody waits."""
+        """Do nothing, because there is no Lease to release."""
 
 
 def new_identity(host_name: str) -> str:
-    """Who this process is in the Lease: never the same twice, also not in a restarted Pod."""
+    """Return a unique `holderIdentity`, which differs even after a restart in the same Pod."""
     return f"{host_name}_{uuid.uuid4()}"
 
 
 class LeaderElector:
-    """Takes the Lease, renews it, and says at every moment whether this process may write.
+    """Acquires and renews the Lease, and decides whether this process may write.
 
-    `on_lost` is told once and why: a leader that lost the Lease never leads again, its process
-    ends and begins anew. While a request hangs the leader does not notice that; `check_lease`
-    refuses its writes all the same.
+    When the Lease is lost, `on_lost` is called once with an explanation. The elector never leads
+    again after that, so the process must restart. While a renewal request hangs, the elector cannot
+    notice that the Lease has expired, but `check_lease` still refuses writes.
     """
 
     def __init__(
@@ -233,7 +256,11 @@ class LeaderElector:
         on_lost: Callable[[str], None],
         is_first: Callable[[], bool] = lambda: False,
     ) -> None:
-        """`is_first`: whether it is certain that no other replica has ever worked."""
+        """Create an elector that is not yet the leader.
+
+        `is_first` returns True if no other replica can ever have been the leader. If the Lease does
+        not exist either, the new leader may then write without waiting.
+        """
         self.identity = identity
         self.term: Term | None = None
         self._lock = lock
@@ -243,17 +270,22 @@ class LeaderElector:
         self._metrics = metrics
         self._on_lost = on_lost
         self._is_first = is_first
-        self._over = False  # lost or released: no request is sent any more
-        self._lease: Lease | None = None  # of the last good answer; None: read it before renewing
-        self._other: LeaseRecord | None = None  # the last record of another holder
-        self._free_at = 0.0  # when that is over, if it does not change
+        # This becomes True when the Lease is lost or released. `step` then sends no more requests.
+        self._over = False
+        # This is the Lease from the last successful write. None makes the next renewal read it
+        # first.
+        self._lease: Lease | None = None
+        # This is the spec of the Lease when it was last seen with another replica as its holder.
+        self._other: LeaseRecord | None = None
+        # At this monotonic time the other replica's Lease expires, unless it is renewed.
+        self._free_at = 0.0
         self._reported = ""
         metrics.leading(lock.name, leader=False)
 
     def check_lease(self, timeout: float) -> None:
         """Raise NotLeader unless a write that takes up to `timeout` seconds may begin now.
 
-        To be called right before each write, with the deadline of the call itself.
+        Call this immediately before each write, with that request's timeout.
         """
         term = self.term
         if term is None:
@@ -268,14 +300,17 @@ class LeaderElector:
             raise NotLeader(msg)
 
     def check(self) -> str | None:
-        """Liveness: a leader whose lease is over and who has not even noticed is broken."""
+        """Return a liveness failure if the Lease has expired unnoticed, and otherwise None.
+
+        A working elector stops leading before the Lease expires, so this means that it is stuck.
+        """
         term = self.term
         if term is None or self._clock.monotonic() <= term.renewed_at + self._times.lease:
             return None
         return f"the {self._lock} is over and has not been renewed"
 
     def step(self) -> float:
-        """One try to take or to renew the Lease; returns the seconds until the next."""
+        """Try once to acquire or renew the Lease, and return the seconds until the next attempt."""
         try:
             if self._over:
                 return FOREVER
@@ -294,10 +329,10 @@ class LeaderElector:
         return min(self._times.retry, left)
 
     def release(self) -> None:
-        """Give the Lease back, so that the next leader starts at once. Raises nothing.
+        """Release the Lease, so that the next leader can start at once. API errors are only logged.
 
-        `check_lease` refuses every write from the first line on. A Lease that was lost is left
-        alone: calls of this process may still be under way.
+        `check_lease` refuses all writes as soon as this method begins. A Lease that was already
+        lost is not touched, because requests of this process may still be in flight.
         """
         lost = self._over
         self.term, self._over = None, True
@@ -321,15 +356,16 @@ class LeaderElector:
         else:
             _logger.info("%s is given back", self._lock)
 
-    # --- taking it -------------------------------------------------------------------------
+    # --- acquiring the Lease ---------------------------------------------------------------
 
     def _try_to_lead(self) -> None:
         lease = self._lock.get(self._times.request)
         record = lease.record if lease else None
         if not self._is_free(record):
             return
-        # Unless it is certain that nobody is at work, the calls of a leader before may still be
-        # under way: they run out first.
+        # Requests of the previous leader may still be in flight, so the new leader waits for one
+        # request timeout before it writes. That is unnecessary if the Lease was released, or if
+        # there has never been a leader.
         alone = record.released if record else self._other is None and self._is_first()
         sent_at = self._clock.monotonic()
         self._write(lease, self._times.request)
@@ -339,10 +375,14 @@ class LeaderElector:
         _logger.info("%s is ours (%s): this replica leads", self._lock, self.identity)
 
     def _is_free(self, record: LeaseRecord | None) -> bool:
-        """Whether the Lease may be taken now; remembers since when it has not changed."""
+        """Return whether this replica may acquire the Lease now.
+
+        When another holder's Lease has changed, this also restarts the countdown to its expiry.
+        """
         now = self._clock.monotonic()
         if record is not None and record.holder == self.identity:
-            return True  # a request of ours whose answer was lost
+            # An earlier request of this process acquired the Lease, but its response was lost.
+            return True
         if record is not None and record.released:
             self._other, self._free_at = None, now
             return True
@@ -350,26 +390,32 @@ class LeaderElector:
             if record != self._other:
                 self._other, self._free_at = record, now + (record.duration or self._times.lease)
             self._report(logging.INFO, f"{self._lock} is held by {record.holder}")
-        # A Lease that was deleted or emptied says nothing about who was seen to hold it before.
+        # Wait for the last known holder's time to run out even if the Lease was deleted or its
+        # holder was cleared, because that replica may still be writing.
         return self._other is None or now >= self._free_at
 
     def _pause_of_candidate(self) -> float:
-        """Jittered, but not past the moment from which the Lease may be taken.
+        """Return the seconds until the next attempt to acquire the Lease.
 
-        So a leader that is killed has a successor LEASE + 2.2 RETRY later at the latest: its last
-        renewal is seen within 2.2 RETRY.
+        The delay is jittered, but ends no later than the current holder's Lease expires. A
+        candidate sees the last renewal within 2.2 retry periods. A killed leader is therefore
+        replaced within the lease duration plus 2.2 retry periods.
         """
         pause = self._times.retry * (1.0 + _JITTER * self._rng.random())
         left = self._free_at - self._clock.monotonic()
         return min(pause, left) if self._other is not None and left > 0 else pause
 
-    # --- keeping it ------------------------------------------------------------------------
+    # --- renewing the Lease ----------------------------------------------------------------
 
     def _seconds_left(self, term: Term) -> float:
         return term.renewed_at + self._times.renew - self._clock.monotonic()
 
     def _renew(self, term: Term) -> None:
-        """Replace the Lease as this process left it; after a failure it is read first."""
+        """Renew the Lease, based on the copy from this process's last write.
+
+        If the previous renewal failed, the Lease is read first, because another replica may hold
+        it.
+        """
         lease, self._lease = self._lease, None
         if lease is None:
             self._metrics.slow_path(self._lock.name)
@@ -382,11 +428,15 @@ class LeaderElector:
         self.term = replace(term, renewed_at=sent_at)
 
     def _timeout(self, term: Term) -> float:
-        """For one request; some time even at the deadline: no write depends on it."""
+        """Return the timeout of one renewal request, shortened as the renew deadline approaches.
+
+        The timeout is at least 0.1 seconds. Overrunning the deadline is safe, because `check_lease`
+        guards each write separately.
+        """
         return min(self._times.request, max(self._seconds_left(term), 0.1))
 
     def _write(self, lease: Lease | None, timeout: float) -> None:
-        """Write that this process holds the Lease now."""
+        """Write the Lease with this process as its holder and the current time as `renewTime`."""
         old, now = lease.record if lease else None, self._now()
         if old is not None and old.holder == self.identity:
             record = replace(old, renew_time=now, duration=self._times.lease)
@@ -406,7 +456,7 @@ class LeaderElector:
         self._on_lost(why)
 
     def _report(self, level: int, text: str) -> None:
-        """Log what has changed since the last report, not each try."""
+        """Log `text` unless it repeats the last message, so that retries do not flood the log."""
         if text != self._reported:
             self._reported = text
             _logger.log(level, "%s", text)

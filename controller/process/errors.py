@@ -1,5 +1,9 @@
-"""Errors of the process that code in other packages has to recognise."""
+"""Defines `NotLeader`, which other packages catch without importing the leader election."""
 
 
-class NotLeader(Exception):  # noqa: N818 -- a state, not a fault
-    """Nothing may be written now by this process, or a write could end after its lease."""
+class NotLeader(Exception):  # noqa: N818 -- an expected situation, so no Error suffix
+    """Raised when this replica must not write now.
+
+    The replica does not hold the Lease, is still waiting for the previous leader's requests to
+    finish, or could lose the Lease before the write ends.
+    """

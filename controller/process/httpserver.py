@@ -1,4 +1,4 @@
-"""The server of metrics and probes: the standard library's, with a thread for each request."""
+"""The HTTP server for metrics and health probes, built on wsgiref with a thread per request."""
 
 import contextlib
 import io
@@ -23,37 +23,46 @@ from informers import ApiFailure, Object, RestClient
 _logger = logging.getLogger(__name__)
 
 SILENCE_SECONDS: Final = 5.0
-"""A client that sends or takes nothing for so long is cut off. It never holds up another one."""
+"""The socket timeout. A client that sends or receives nothing for this long is disconnected."""
 
 CONNECTION_SECONDS: Final = 10.0
-"""From accept to the last byte; as long as Prometheus waits by default."""
+"""The longest time that a connection may stay open. It is Prometheus's default scrape timeout."""
 
 MAX_CONNECTIONS: Final = 32
-"""Of one port. The oldest makes room for the next, so slow clients do not keep a probe out."""
+"""The limit on open connections for each port.
+
+At the limit the oldest connection is closed, so that slow clients cannot block a probe.
+"""
 
 MAX_HEAD_BYTES: Final = 64 * 2**10
 
 POLL_SECONDS: Final = 0.2
-"""How long a step waits for a connection: a server that is to stop notices that in between."""
+"""How long `HTTPServer.step` waits for a connection. The server can stop only between steps."""
 
 REVIEW_SECONDS: Final = 3.0
 
 
 Check = Callable[[], str | None]
-"""None if all is well, else what is missing, in a few words without secrets. Any thread; quick."""
+"""A health check, which returns None if it passes and otherwise a short description of the fault.
+
+A check must be quick and thread-safe. Its description must not contain secrets.
+"""
 
 
 def respond(
     start_response: StartResponse, status: HTTPStatus, text: str = "", *headers: tuple[str, str]
 ) -> Iterable[bytes]:
-    """Answer a request in plain text, by default with the words of the status."""
+    """Send a plain-text response. If `text` is empty, the body is the HTTP status phrase."""
     content_type = ("Content-Type", "text/plain; charset=utf-8")
     start_response(f"{status.value} {status.phrase}", [content_type, *headers])
     return [f"{text or status.phrase}\n".encode()]
 
 
 def probe(checks: Mapping[str, Check]) -> WSGIApplication:
-    """Answers 200 if every check holds, else 503 with what is missing; `?verbose` names all."""
+    """Return a WSGI application that responds with 200 if all checks pass, and otherwise 503.
+
+    The body lists the failed checks. With `?verbose`, it lists the passing checks too.
+    """
 
     def answer(environ: WSGIEnvironment, start_response: StartResponse) -> Iterable[bytes]:
         verbose = "verbose" in parse_qs(environ["QUERY_STRING"], keep_blank_values=True)
@@ -73,16 +82,18 @@ def probe(checks: Mapping[str, Check]) -> WSGIApplication:
 def _run(name: str, check: Check) -> str | None:
     try:
         return check()
-    except Exception as error:  # a check that is broken holds nothing
+    # A check that raises an exception counts as failed.
+    except Exception as error:
         _logger.exception("the check %s failed", name)
         return f"the check itself failed ({type(error).__name__})"
 
 
 class TokenGuard:
-    """Stands in front of an application. It is thread-safe.
+    """A thread-safe WSGI middleware that requires an authorized Kubernetes bearer token.
 
-    TokenReview, then SubjectAccessReview, for each request: a revoked right counts at once.
-    Without an answer of the API server nothing passes (503). The token is neither kept nor logged.
+    Each request is checked with a TokenReview and a SubjectAccessReview. This class caches neither
+    result, and does not store or log the token. If a review cannot be completed, the request is
+    refused with 503.
     """
 
     def __init__(self, rest: RestClient, application: WSGIApplication) -> None:
@@ -90,7 +101,7 @@ class TokenGuard:
         self._application = application
 
     def __call__(self, environ: WSGIEnvironment, start_response: StartResponse) -> Iterable[bytes]:
-        """Answer the request, or refuse it."""
+        """Pass an authorized request on to the application. Refuse others with 401, 403 or 503."""
         refused = self._refused(environ)
         if refused is None:
             return self._application(environ, start_response)
@@ -133,20 +144,21 @@ class TokenGuard:
 
 
 class CertificateFiles:
-    """A certificate and its key, read again for each connection. It is thread-safe.
+    """A TLS certificate and key that are reloaded for each connection. This class is thread-safe.
 
-    The kubelet replaces the files of a mounted Secret one after the other: while the two do not
-    fit, or one is missing, the last good pair stays in use.
+    The two files may be replaced one after the other when a certificate is renewed. While they do
+    not match, or one is missing, the last valid pair stays in use.
     """
 
     def __init__(self, certificate: Path, key: Path) -> None:
-        """Raises OSError if the two cannot be used."""
+        """Load the certificate and the key. Raise OSError if they cannot be used."""
         self._files = (certificate, key)
         self._context = server_context(certificate, key)
-        self._reported = ""  # why they cannot be used, as it was logged: scrapers come for ever
+        # Remember the last logged error, so that each scrape does not log the same error again.
+        self._reported = ""
 
     def context(self) -> ssl.SSLContext:
-        """For the next connection."""
+        """Reload the files and return a TLS context, or the last valid context if that fails."""
         try:
             self._context = server_context(*self._files)
             self._reported = ""
@@ -163,7 +175,7 @@ class CertificateFiles:
 
 
 class _Response:
-    """All that an application answers."""
+    """The status, headers and complete body that a WSGI application returns for one request."""
 
     def __init__(self, application: WSGIApplication, environ: WSGIEnvironment) -> None:
         self.body = bytearray()
@@ -181,7 +193,10 @@ def _only(status: HTTPStatus) -> WSGIApplication:
 
 
 class _RequestHandler(WSGIRequestHandler):
-    """One request a connection. wsgiref's own way of answering knows neither HEAD nor HTTP/1.1."""
+    """Handles one request per connection.
+
+    This overrides wsgiref's `handle`, which supports neither HEAD nor HTTP/1.1.
+    """
 
     server: "HTTPServer"
     timeout = SILENCE_SECONDS
@@ -208,7 +223,7 @@ class _RequestHandler(WSGIRequestHandler):
             self.wfile.write(response.body)
 
     def _read_head(self) -> bytes:
-        """Up to the empty line, or one byte beyond the limit."""
+        """Read the request line and the headers, stopping one byte past MAX_HEAD_BYTES at most."""
         head = bytearray()
         while len(head) <= MAX_HEAD_BYTES and not head.endswith((b"\n\r\n", b"\n\n")):
             line = self.rfile.readline(MAX_HEAD_BYTES + 1 - len(head))
@@ -218,11 +233,11 @@ class _RequestHandler(WSGIRequestHandler):
         return bytes(head)
 
     def log_message(self, *_args: object) -> None:
-        """Nothing: probes come every few seconds."""
+        """Suppress the access log, because probes arrive every few seconds."""
 
 
 class HTTPServer(ThreadingMixIn, WSGIServer):
-    """Serves WSGI applications by their path. Listens from the moment it is made."""
+    """An HTTP server that routes requests to WSGI applications by their path."""
 
     daemon_threads = True
     timeout = POLL_SECONDS
@@ -235,7 +250,7 @@ class HTTPServer(ThreadingMixIn, WSGIServer):
         certificate: CertificateFiles | None = None,
         monotonic: Callable[[], float] = time.monotonic,
     ) -> None:
-        """Raises OSError if nothing can listen on `address`. Plain HTTP without `certificate`."""
+        """Listen on `address`, with TLS if `certificate` is given. Raise OSError if that fails."""
         super().__init__(address, _RequestHandler, bind_and_activate=False)
         self.socket.close()
         self.socket = _listen(address)
@@ -245,11 +260,14 @@ class HTTPServer(ThreadingMixIn, WSGIServer):
         self._routes = routes
         self._certificate = certificate
         self._monotonic = monotonic
-        self._closed_one = threading.Condition()  # guards _deadlines
-        self._deadlines: dict[socket.socket, float] = {}  # the oldest first
+        # This condition guards `_deadlines`, and is notified when a connection is closed.
+        self._closed_one = threading.Condition()
+        # This maps each open connection to the time at which it is cut off, oldest connection
+        # first.
+        self._deadlines: dict[socket.socket, float] = {}
 
     def step(self) -> float:
-        """Take the next connection, if one comes soon, and hand it to a thread of its own."""
+        """Wait briefly for a connection, and handle it in a new thread if one arrives."""
         with self._closed_one:
             self._cut_off_slow_clients()
             has_room = self._closed_one.wait_for(self._has_room, POLL_SECONDS)
@@ -264,11 +282,15 @@ class HTTPServer(ThreadingMixIn, WSGIServer):
         for index, (connection, deadline) in enumerate(self._deadlines.items()):
             if deadline <= self._monotonic() or (index == 0 and not self._has_room()):
                 with contextlib.suppress(OSError):
-                    # Not SSLSocket's, after which the connection's thread could write plain text.
+                    # Call the plain socket's `shutdown`. `SSLSocket.shutdown` would switch TLS off,
+                    # and the connection's thread could then write unencrypted data.
                     socket.socket.shutdown(connection, socket.SHUT_RDWR)
 
     def get_request(self) -> tuple[socket.socket, Any]:
-        """Accept a connection. The first read of its own thread does the handshake."""
+        """Accept a connection, without doing the TLS handshake yet.
+
+        The handshake happens in the connection's own thread, so a slow client cannot block others.
+        """
         connection, client = super().get_request()
         if self._certificate is not None:
             connection = self._certificate.context().wrap_socket(
@@ -278,19 +300,25 @@ class HTTPServer(ThreadingMixIn, WSGIServer):
             self._deadlines[connection] = self._monotonic() + CONNECTION_SECONDS
         return connection, client
 
-    def close_request(self, request: Any) -> None:  # noqa: ANN401 - a socket, as get_request gave it
-        """Close a connection, which makes room for the next."""
+    def close_request(self, request: Any) -> None:  # noqa: ANN401 - the socket from get_request
+        """Close a connection, and wake `step` in case it is waiting at the connection limit."""
         with self._closed_one:
             self._deadlines.pop(request, None)
             self._closed_one.notify()
         super().close_request(request)
 
     def handle_error(self, _request: object, _client_address: object) -> None:
-        """Usually the client went away, or speaks no TLS."""
+        """Log a failed request at debug level.
+
+        The usual cause is harmless, such as a client that disconnected or did not use TLS.
+        """
         _logger.debug("a request was not answered: %s", sys.exception())
 
     def answer(self, environ: WSGIEnvironment) -> _Response:
-        """What the application of the request's path answers."""
+        """Call the application for the request's path, and return its response.
+
+        The status is 404 for an unknown path, and 500 if the application raises an exception.
+        """
         application = self._routes.get(environ["PATH_INFO"], _only(HTTPStatus.NOT_FOUND))
         try:
             return _Response(application, environ)
@@ -300,7 +328,7 @@ class HTTPServer(ThreadingMixIn, WSGIServer):
 
 
 def _listen(address: Address) -> socket.socket:
-    """An empty host is every interface: by IPv6 too, unless the machine has none."""
+    """Open a listening socket. An empty host means all interfaces, including IPv6 if available."""
     if not address.host and socket.has_dualstack_ipv6():
         with contextlib.suppress(OSError):
             return socket.create_server(address, family=socket.AF_INET6, dualstack_ipv6=True)

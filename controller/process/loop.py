@@ -1,4 +1,4 @@
-"""A thread around `step()`: all that runs by itself in the operator runs in one of these."""
+"""Background threads that call a `step()` function repeatedly until they are stopped."""
 
 import logging
 import math
@@ -11,19 +11,19 @@ from controller.process.clock import Clock
 _logger = logging.getLogger(__name__)
 
 FOREVER: Final = math.inf
-"""What a step returns that has nothing to do until somebody calls `wake()`."""
+"""The delay that a step returns to make its loop sleep until `Loop.wake` is called."""
 
 
 class Loop:
-    """Calls `step()` again and again in a thread of its own; `step()` says when it is next due.
+    """A thread that calls `step()` repeatedly. Each step returns the seconds until the next one.
 
-    Promises: no step begins after `stop()` has returned, but one that runs then is not cut short;
-    `on_stop` is there to end what it waits for (it closes a stream, shuts a queue down). `wake()`
-    during a step is not lost: the next step follows at once. An exception that leaves `step()` ends
-    the thread, and never silently: it is logged and kept in `error`.
+    No step begins after `stop()` has returned, but a running step is not interrupted. Use `on_stop`
+    to unblock that step, for example by closing a stream or shutting down a queue. If `wake()` is
+    called during a step, the next step follows at once. An exception from `step()` ends the thread,
+    and is logged and stored in `error`.
 
-    The thread is a daemon, so that one that hangs in a call cannot hold the process beyond the
-    grace period; whoever starts a loop also joins it. All methods: any thread.
+    The thread is a daemon, so that a step that hangs cannot keep the process from exiting. The code
+    that starts a loop should also join it. All methods are thread-safe.
     """
 
     def __init__(
@@ -34,13 +34,17 @@ class Loop:
         clock: Clock,
         on_stop: Callable[[], None] | None = None,
     ) -> None:
-        """`step` returns the seconds until the next one; FOREVER: not before `wake`."""
+        """Create the loop without starting its thread.
+
+        `step` returns the seconds until the next step, or FOREVER to sleep until `wake` is called.
+        """
         self.name = name
         self.error: BaseException | None = None
         self._step = step
         self._clock = clock
         self._on_stop = on_stop
-        self._condition = threading.Condition()  # guards _woken and _stopping
+        # This condition's lock guards `_woken` and `_stopping`.
+        self._condition = threading.Condition()
         self._woken = False
         self._stopping = False
         self._thread = threading.Thread(target=self._run, name=name, daemon=True)
@@ -51,17 +55,20 @@ class Loop:
         return self._thread.is_alive()
 
     def start(self) -> None:
-        """Start the thread. Once only."""
+        """Start the thread. A loop can be started only once."""
         self._thread.start()
 
     def wake(self) -> None:
-        """Make the next step due now."""
+        """Run the next step as soon as possible, without waiting for its delay."""
         with self._condition:
             self._woken = True
             self._condition.notify_all()
 
     def stop(self) -> None:
-        """Let no further step begin, then call `on_stop`. Does not wait; may be called again."""
+        """Prevent further steps, then call `on_stop`.
+
+        This does not wait for the thread to end, and may be called more than once.
+        """
         with self._condition:
             self._stopping = True
             self._condition.notify_all()
@@ -69,11 +76,15 @@ class Loop:
             return
         try:
             self._on_stop()
-        except Exception:  # the other loops must still be stopped
+        # Log the error instead of raising it, so that the caller still stops its other loops.
+        except Exception:
             _logger.exception("stopping %s failed", self.name)
 
     def join(self, timeout: float) -> bool:
-        """Wait up to `timeout` seconds for the thread to end; whether it has (or never began)."""
+        """Wait up to `timeout` seconds for the thread. Return True if it is no longer running.
+
+        A thread that was never started also counts as not running.
+        """
         if self._thread.ident is not None:
             self._thread.join(max(0.0, timeout))
         return not self._thread.is_alive()
@@ -83,12 +94,13 @@ class Loop:
             delay = 0.0
             while self._pause(delay):
                 delay = self._step()
-        except BaseException as error:  # a SystemExit would end the thread without a word
+        # Catch SystemExit too, which would otherwise end the thread without any log message.
+        except BaseException as error:
             self.error = error
             _logger.exception("%s ended by an error", self.name)
 
     def _pause(self, seconds: float) -> bool:
-        """Wait until the next step is due; False if there is to be none."""
+        """Wait until the next step is due. Return False if the loop has been stopped."""
         due = self._clock.monotonic() + seconds
         with self._condition:
             while not (self._woken or self._stopping):
@@ -101,7 +113,7 @@ class Loop:
 
 
 class Loops:
-    """Starts loops one by one and stops them together, the last one first. It is thread-safe."""
+    """A thread-safe group of loops that are stopped together, in reverse order of their start."""
 
     def __init__(self, clock: Clock) -> None:
         self._clock = clock
@@ -114,7 +126,7 @@ class Loops:
         *,
         on_stop: Callable[[], None] | None = None,
     ) -> Loop:
-        """Start one more; see Loop."""
+        """Start a new `Loop` in this group, and return it."""
         loop = Loop(name, step, clock=self._clock, on_stop=on_stop)
         self._loops.append(loop)
         loop.start()
@@ -122,21 +134,21 @@ class Loops:
 
     @property
     def running(self) -> list[str]:
-        """Names of those that have not ended."""
+        """The names of the loops whose threads are still running."""
         return [loop.name for loop in self._loops if loop.running]
 
     @property
     def failed(self) -> list[str]:
-        """Names of those that an error has ended."""
+        """The names of the loops that ended with an exception."""
         return [loop.name for loop in self._loops if loop.error is not None]
 
     def stop(self) -> None:
-        """Let no further step begin. Does not wait; may be called again."""
+        """Stop all loops without waiting for their threads. This may be called more than once."""
         for loop in reversed(self._loops):
             loop.stop()
 
     def join(self, seconds: float) -> bool:
-        """Wait up to `seconds` for all to end; whether they have."""
+        """Wait up to `seconds` in total for all loops to end, and return whether they have."""
         deadline = self._clock.monotonic() + seconds
         for loop in self._loops:
             loop.join(deadline - self._clock.monotonic())

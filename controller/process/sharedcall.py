@@ -1,4 +1,4 @@
-"""One call for all threads that wait for the same answer."""
+"""Lets concurrent threads share one call of a function, instead of making one call each."""
 
 import threading
 from collections.abc import Callable
@@ -9,19 +9,21 @@ T = TypeVar("T")
 
 
 class SharedCall(Generic[T]):
-    """Makes one call at a time. It is thread-safe.
+    """A thread-safe wrapper that runs a function once for all threads that are waiting for it.
 
-    A caller gets the result or error of a call that began after it asked, never an older one.
+    Only one call runs at a time. Threads that arrive during a call share the next call, so a thread
+    never gets a result or error from a call that began before it arrived.
     """
 
     def __init__(self, call: Callable[[], T]) -> None:
         self._call = call
         self._calling = threading.Lock()
-        self._lock = threading.Lock()  # guards _next
+        # This lock guards `_next`.
+        self._lock = threading.Lock()
         self._next: Future[T] | None = None
 
     def __call__(self) -> T:
-        """Make the next call, or wait for the thread that does."""
+        """Return the result of the next call, made by this thread or by another waiting thread."""
         with self._lock:
             is_first = self._next is None
             answer = self._next = self._next or Future()
