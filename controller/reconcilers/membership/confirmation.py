@@ -1,4 +1,9 @@
-"""Asks the API server before anybody is taken out of a group: the informers may lag."""
+"""Checks with the API server before a member is removed from a group.
+
+The removal is decided from the informer cache, which may lag behind the API server. For example,
+an admin applies an LldapMembership and then removes the same group from the user's spec.groups. If
+the edit reaches the cache first, the user would briefly lose the group.
+"""
 
 import threading
 from typing import NamedTuple
@@ -19,38 +24,50 @@ from controller.ownership.formerowner import former_owner, was_of_namespace
 from controller.process.clock import Clock
 from controller.reconcilers.common.locks import KeyedLocks
 
-LIST_SECONDS = 30.0  # For so long one list serves the revocations that follow from the same edits.
+# A list of a namespace's LldapMemberships is reused for this long, so that an edit that removes
+# many members does not cause one list request for each member.
+LIST_SECONDS = 30.0
 
-# These do not depend on other memberships, or came by the watch of memberships itself.
+# Removals with these causes skip the list of LldapMemberships. Another LldapMembership cannot keep
+# a disabled account or a refused namespace in the group, and `ExactMembers` makes its own list.
 _WITHOUT_LIST = frozenset({Cause.DISABLED, Cause.NOT_ALLOWED, Cause.NOT_EXACT})
 
 
 class _Listed(NamedTuple):
     at: float
-    edits: int  # The list is newer than the edits up to this number.
-    unseen: set[str]  # This has the `pair` of each written membership that the cache lacked.
+    edits: int
+    """The value of `Confirmation._edits` just before the LldapMemberships were listed."""
+    unseen: set[str]
+    """The `pair(user, group)` of each listed LldapMembership that the informer cache lacked."""
 
 
 class Confirmation:
-    """Checks with the API server that a revocation rests on current objects. It is thread-safe."""
+    """Checks that a member's removal was decided from up-to-date objects. It is thread-safe."""
 
     def __init__(self, kube: Kube, cache: Cache, guard: UninstallGuard, clock: Clock) -> None:
         self._kube = kube
         self._cache = cache
         self._guard = guard
         self._clock = clock
-        self._listing = KeyedLocks()  # A slow list holds up its own namespace only.
-        self._lock = threading.Lock()  # It guards the next three.
-        self._lists: dict[str, _Listed] = {}  # The key is the namespace.
-        self._edits = 0  # This counts how often `_known` was renewed.
-        # For each user and group, this has its generation and the count at which it was first seen.
+        # Each namespace has its own lock, so that a slow list request blocks no other namespace.
+        self._listing = KeyedLocks()
+        # This lock guards `_lists`, `_edits` and `_known`.
+        self._lock = threading.Lock()
+        # This maps a namespace to the result of the last list of its LldapMemberships.
+        self._lists: dict[str, _Listed] = {}
+        # This counter grows each time `_known` is rebuilt for a new or edited object. It serves as
+        # a logical clock, which shows whether a list was made before or after an edit.
+        self._edits = 0
+        # This maps the uid of each LldapUser and LldapGroup to its metadata.generation, and to the
+        # value of `_edits` at which that generation was first seen.
         self._known: dict[str, tuple[int, int]] = {}
 
     def confirm(self, view: CacheView, account: Account, decision: Decision) -> bool:
-        """Tell whether to take the account out, which is not so in an uninstall.
+        """Return whether the account may now be removed from the decision's group.
 
-        Raises StaleObject if the decision rests on an old version of an object, ReasonedError, and
-        what the REST client raises.
+        The result is False if an LldapMembership was deleted while the operator is being
+        uninstalled. Raise StaleObject if the decision is based on outdated objects. The requests to
+        the API server can also raise ReasonedError and the errors of the REST client.
         """
         source = decision.source
         group = None if decision.cause is Cause.DISABLED else view.owner(decision.group)
@@ -75,7 +92,11 @@ class Confirmation:
         return True
 
     def raise_if_changed(self, cached: Resource) -> None:
-        """Raise StaleObject unless the object still says the same."""
+        """Read the object from the API server, and raise StaleObject if `cached` is outdated.
+
+        The cached object is outdated if the object is gone, or if its generation, its pause or its
+        dry-run setting has changed.
+        """
         now = Resource(cached.raw)
         try:
             reread(self._kube, now)
@@ -85,7 +106,11 @@ class Confirmation:
             raise StaleObject
 
     def _raise_if_returning(self, view: CacheView, entry: Entry) -> None:
-        """A returning object may ask for the membership. It gets one pass to take its entry."""
+        """Raise StaleObject if a recreated object is about to take this account or group back.
+
+        That LldapUser or LldapGroup may ask for the membership, so the removal waits for the
+        object's first reconcile.
+        """
         if view.owner(entry) is not None:
             return
         for each in self._cache.by_lldap_name(kind_of(entry), name_of(entry)):
@@ -97,7 +122,12 @@ class Confirmation:
                 raise StaleObject
 
     def _raise_if_unseen(self, namespace: str, pair_key: str, edited: list[Resource]) -> None:
-        """A membership that was applied before the edit of a user or group may arrive after it."""
+        """Raise StaleObject if the informer cache lacks an LldapMembership for the user and group.
+
+        Each kind has its own watch. So an LldapMembership that was applied before the edit of an
+        LldapUser or LldapGroup may reach the cache after that edit. An earlier list of
+        LldapMemberships is reused only if it was made after the objects in `edited` last changed.
+        """
         with self._listing.hold([("namespace", namespace)]):
             with self._lock:
                 oldest = self._clock.monotonic() - LIST_SECONDS
@@ -113,7 +143,10 @@ class Confirmation:
                 self._lists[namespace] = listed
 
     def _latest_edit(self, edited: list[Resource]) -> int:
-        """Return the count at which all of these generations were known."""
+        """Return the value of `_edits` at which the latest edit of these objects was first seen.
+
+        A list of LldapMemberships that was made at a lower value may be older than that edit.
+        """
 
         def first_seen(uid: str, generation: int) -> int:
             known, count = self._known.get(uid, (None, 0))
@@ -136,7 +169,11 @@ class Confirmation:
 
 
 def _takes_back(view: CacheView, resource: Resource, entry: Entry) -> bool:
-    """Tell whether the object was restored, or is for an account that its namespace had last."""
+    """Return whether the object is a replacement for the former owner of the account or group.
+
+    That is the case if the object was recreated with the former owner's namespace and name. For an
+    account, an LldapUser in the former owner's namespace is enough.
+    """
     return view.ownership.is_restored(resource, entry) or (
         kind_of(entry) is LLDAP_USER
         and was_of_namespace(view.settings, resource, former_owner(resource, entry))

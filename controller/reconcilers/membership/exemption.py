@@ -1,7 +1,9 @@
-"""Reports on an LldapMembership that only protects a member from exactMembers.
+"""Writes the status of an LldapMembership that only protects a member from exactMembers.
 
-Such a membership has no reason in the record of grants. So its status has the group's uuid, by
-which it still protects the member when the group is renamed.
+An LldapMembership cannot add an account whose LldapUser is in another namespace, and normally not
+an account without an LldapUser either. But it does stop a group's exactMembers from removing that
+account. The account's record of grants has no entry for such an LldapMembership. So the group's
+uuid is stored in the status, and the member stays protected when the group is renamed.
 """
 
 from controller.access.cacheview import CacheView
@@ -16,7 +18,11 @@ from lldap.names import group_key
 
 
 def record_exempted_group(view: CacheView, membership: Resource) -> None:
-    """Write the group's uuid into a status that names no grant, or remove it."""
+    """Set status.groupUuid to the group in which the object protects a member from exactMembers.
+
+    Clear the field if there is no such group. A status that already identifies both a user and a
+    group is left unchanged.
+    """
     if Edge.recorded(membership.status) is not None:
         return
     if group := _find_exempted_group(view, membership):
@@ -26,7 +32,10 @@ def record_exempted_group(view: CacheView, membership: Resource) -> None:
 
 
 def exemption_outcome(view: CacheView, membership: Resource, label: str) -> Outcome | None:
-    """Return the outcome of a membership that may not name its user, if it protects the member."""
+    """Return a Verified outcome if the LldapMembership protects its user from exactMembers.
+
+    Otherwise return None. Call this for an LldapMembership whose namespace may not add the user.
+    """
     group = _find_exempted_group(view, membership)
     if group is None:
         return None

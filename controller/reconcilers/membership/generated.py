@@ -1,4 +1,8 @@
-"""Keeps an LldapMembership for each name in spec.groups. Creating it asks admission."""
+"""Maintains a generated LldapMembership for each name in an LldapUser's spec.groups.
+
+The user joins the group only after the API server has admitted that object. So admission policies
+for LldapMemberships also apply to spec.groups.
+"""
 
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
@@ -26,13 +30,16 @@ from controller.reconcilers.common.failures import DENIED, Failures
 from informers import StatusError, StatusKind
 from lldap.names import group_key
 
-_NAME_TAKEN_SECONDS = 10.0  # no event tells when it is free
+# This is the retry delay when another object has the name that a generated LldapMembership needs.
+# No watch event enqueues the LldapUser when that name becomes free.
+_NAME_TAKEN_SECONDS = 10.0
 
 
 def _survey(view: CacheView, user: Resource) -> tuple[dict[str, str], list[Resource]]:
-    """Return the groups that need a generated membership, by its name, and those that exist.
+    """Return the generated LldapMemberships that the LldapUser needs, and those that it has.
 
-    A membership that a person wrote for the same user and group replaces the generated one.
+    The first result maps the name of each needed object to the name of its group. No object is
+    needed for a group if a person has applied an active LldapMembership for that user and group.
     """
     groups, generated = named_groups(user), []
     for each in view.cache.memberships_of_user(lldap_name_of(user)):
@@ -46,7 +53,7 @@ def _survey(view: CacheView, user: Resource) -> tuple[dict[str, str], list[Resou
 
 
 def plan_missing_memberships(view: CacheView, user: Resource) -> list[CreateMembership]:
-    """Return the generated memberships to create."""
+    """Return a change for each generated LldapMembership that spec.groups needs but lacks."""
     needed, generated = _survey(view, user)
     there = {membership.name for membership in generated}
     return [
@@ -59,7 +66,11 @@ def plan_missing_memberships(view: CacheView, user: Resource) -> list[CreateMemb
 def plan_existing_memberships(
     view: CacheView, user: Resource
 ) -> list[OwnMembership | DeleteMembership]:
-    """Return the generated memberships to own again or to delete."""
+    """Return the deletions and repairs that the user's generated LldapMemberships need.
+
+    An object is deleted if spec.groups no longer needs it. It is repaired if its owner reference
+    or its user label does not match the LldapUser.
+    """
     needed, generated = _survey(view, user)
     changes: list[OwnMembership | DeleteMembership] = []
     for membership in (each for each in generated if not each.deleting):
@@ -75,7 +86,10 @@ def plan_existing_memberships(
 
 
 def assume_admitted(view: CacheView, user: Resource) -> CacheView:
-    """Count all names as admitted, to tell without a request whether anything may change."""
+    """Return a view in which the user's missing generated LldapMemberships count as admitted.
+
+    The caller can then see whether any membership may change, without a request to the API server.
+    """
     generated = {
         pair(lldap_name_of(user), each.group): user for each in plan_missing_memberships(view, user)
     }
@@ -84,7 +98,7 @@ def assume_admitted(view: CacheView, user: Resource) -> CacheView:
 
 @dataclass(frozen=True)
 class GeneratedMemberships:
-    """Creates, repairs and deletes generated memberships. It is thread-safe."""
+    """Creates, repairs and deletes the LldapMemberships for spec.groups. It is thread-safe."""
 
     kube: Kube
     guard: UninstallGuard
@@ -98,7 +112,10 @@ class GeneratedMemberships:
         *,
         dry_run: bool = False,
     ) -> CacheView:
-        """Create the memberships, and return the declarations with admission's answers."""
+        """Create the LldapMemberships, and return a view that knows which of them were admitted.
+
+        Errors are collected in `failures`, so that one refused group does not block the others.
+        """
         admissions = dict(view.admissions)
         for change in changes:
             pair_key = pair(lldap_name_of(user), change.group)
@@ -115,7 +132,10 @@ class GeneratedMemberships:
     def ask_admission(
         self, view: CacheView, user: Resource
     ) -> tuple[CacheView, ReasonedError | None]:
-        """Return admission's answers for a dry run, and its first refusal. Nothing is stored."""
+        """Submit the user's missing LldapMemberships to the API server as a server-side dry run.
+
+        Return a view that knows which objects would be admitted, and the first refusal or None.
+        """
         failures, missing = Failures(), plan_missing_memberships(view, user)
         view = self.create(view, user, missing, failures, dry_run=True)
         if isinstance(failures.first, ReasonedError):
@@ -124,7 +144,7 @@ class GeneratedMemberships:
         return view, None
 
     def update(self, user: Resource, changes: Sequence[OwnMembership | DeleteMembership]) -> None:
-        """Give each membership its owner reference back, or delete it."""
+        """Repair each LldapMembership's owner reference and user label, or delete the object."""
         failures = Failures()
         for change in changes:
             with failures.deferred():
@@ -135,18 +155,24 @@ class GeneratedMemberships:
         failures.raise_first()
 
     def delete(self, membership: Resource) -> None:
-        """Delete this very membership, and not a later one of the same name."""
+        """Delete the LldapMembership, unless a newer object with the same name has replaced it."""
         try:
             self.kube.delete(membership)
         except StatusError as error:
-            if error.kind not in {StatusKind.NOT_FOUND, StatusKind.CONFLICT}:  # gone, or another
+            # NotFound and Conflict mean that the object is already gone or has been replaced.
+            if error.kind not in {StatusKind.NOT_FOUND, StatusKind.CONFLICT}:
                 raise
 
     def _create(self, user: Resource, group: str, *, dry_run: bool) -> Resource | None:
-        """Return what stands for the admitted name, or None if nothing can be created any more."""
+        """Create the generated LldapMembership for `group`, and return the new or existing object.
+
+        If the request was only a server-side dry run, return the LldapUser as a stand-in. Return
+        None if the namespace is being deleted or the operator is being uninstalled.
+        """
         kind, body = LLDAP_MEMBERSHIP.kind, new_generated(user, group)
         try:
-            # The garbage collector would delete the membership of a user that is being deleted.
+            # For an LldapUser that is being deleted, only check admission. Kubernetes' garbage
+            # collector would delete the new LldapMembership together with its owner.
             if not (dry_run or user.deleting):
                 return Resource(self.kube.create(kind, user.namespace, body))
             self.kube.admit(kind, user.namespace, body)
@@ -168,7 +194,11 @@ class GeneratedMemberships:
         return user
 
     def _existing(self, user: Resource, group: str, *, dry_run: bool) -> Resource:
-        """Return the existing membership. Mostly it is so new that the cache lacks it."""
+        """Read and return the LldapMembership that made a create request fail with AlreadyExists.
+
+        Usually the operator has just created that object, and the informer cache lacks it. Raise
+        ReasonedError if the object is for another user, group or operator instance.
+        """
         there = Resource(
             self.kube.get(LLDAP_MEMBERSHIP.kind, user.namespace, generated_name(user, group))
         )

@@ -59,7 +59,7 @@ from lldap.names import group_key
 
 @dataclass(frozen=True, kw_only=True)
 class MembershipReconciler:
-    """Applies what is decided for the user and group, and reports it."""
+    """Makes lldap match an LldapMembership, and reports the result in the object's status."""
 
     kind = LLDAP_MEMBERSHIP
 
@@ -70,7 +70,7 @@ class MembershipReconciler:
     telemetry: Telemetry
 
     def converge(self, resource: Resource, _client: object) -> Outcome:
-        """Add or remove the member, and say in the status what lldap has."""
+        """Add the user to the group or remove the user from it, and update the object's status."""
         read_spec(MembershipSpec, resource)
         self.queues.set_expiry_timer(resource)
         remove_condition(resource, PENDING)
@@ -89,7 +89,7 @@ class MembershipReconciler:
         return self._with_expiry_warning(view, resource, outcome)
 
     def plan(self, resource: Resource, _client: object) -> list[str]:
-        """Describe the changes for a dry run."""
+        """Describe what a reconcile would change or report, for an LldapMembership in dry-run."""
         descriptions = describe_changes(self.changes(resource))
         view = self.cache_view().of(resource)
         if resource.deleting or _resting(view, resource):
@@ -103,7 +103,7 @@ class MembershipReconciler:
         return descriptions
 
     def changes(self, resource: Resource) -> list[Change]:
-        """Return what a pass would change."""
+        """Return the changes that a reconcile would make in lldap, without making them."""
         read_spec(MembershipSpec, resource)
         view = self.cache_view().of(resource)
         remove_condition(resource, PENDING)
@@ -114,11 +114,13 @@ class MembershipReconciler:
 
     def _apply(self, resource: Resource, *, reread: bool = False) -> CacheView:
         view, failures = self.cache_view().of(resource), Failures()
-        if user := _user_taking_over(view, resource):  # A refusal is the user's to report.
+        if user := _user_taking_over(view, resource):
             missing = plan_missing_memberships(view, user)
             view = self.generated.create(view, user, missing, failures)
         groups = _groups(view, resource)
         self.members.converge(view, user_id_of(resource), groups, reread=reread)
+        # If the API server refused a generated LldapMembership, the LldapUser's own reconcile
+        # reports that refusal. Raise only other errors here.
         if not isinstance(failures.first, ReasonedError):
             failures.raise_first()
         return view
@@ -139,32 +141,43 @@ class MembershipReconciler:
         if not _is_granted(view, resource, user, group):
             plan = plan_access(view, user, [group, *_groups(view, resource)])
             if plan:
-                raise StaleObject  # lldap has changed meanwhile.
+                # Changes are still due, so lldap or an object changed during this reconcile.
+                raise StaleObject
             raise fail(
                 Reason.DEPENDENCY_NOT_READY, _why_not_granted(resource, plan, group, view.settings)
             )
         account = view.account(user)
         keeps_own_groups = account.disabled and is_protected(view, account)
         if keeps_own_groups and not decide_one(view, account, group).grants:
-            # The account would lose the group if the status made it look like a grant.
+            # A disabled account that is protected from this namespace leaves only the groups that
+            # an object gave it. Keep the user and group out of the status, because a later
+            # reconcile would take them as evidence of a grant and remove the account.
             return _verified(view, resource, None)
         record_who_added(view, resource, user, group)
         return _verified(view, resource, Edge.between(user, group))
 
     def _record_held_edge(self, view: CacheView, resource: Resource) -> None:
-        """Record a grant whose user or group lost its object before the status was written."""
+        """Write the user and group to the status if the record of grants has this object's grant.
+
+        This is needed if the LldapUser or LldapGroup was deleted after the member was added, but
+        before the status of this LldapMembership was written.
+        """
         user = view.mirror.user(user_id_of(resource))
         if user is None or is_generated(resource) or Edge.recorded(resource.status):
             return
         for group in view.groups(_held_groups(view, resource)):
             record_who_added(view, resource, user, group)
             record_edge(view, resource, Edge.between(user, group))
-            self.telemetry.record_server(resource)  # The status proves no grant without it.
+            # The status counts as evidence of a grant only if status.server names this lldap.
+            self.telemetry.record_server(resource)
 
     def _with_expiry_warning(
         self, view: CacheView, resource: Resource, outcome: Outcome
     ) -> Outcome:
-        """Say in the message and once in a Warning if spec.expiresAt does not end the access."""
+        """Add a note to the outcome's message if spec.expiresAt does not end the membership.
+
+        The note is also sent as a Warning event, unless the Ready condition already contains it.
+        """
         expiry = expiry_of(resource)
         if expiry is None:
             return outcome
@@ -185,7 +198,11 @@ class MembershipReconciler:
         return replace(outcome, message=f"{outcome.message}. {note}")
 
     def _check_recorded_edge(self, view: CacheView, resource: Resource) -> None:
-        """Drop an ended membership from the status, and warn of one that is not signed."""
+        """Clear the user and group from the status if that user is no longer in that group.
+
+        If the status names an existing membership other than this object's, send a Warning event.
+        Without a valid signature the status could be forged, so that member is not removed.
+        """
         edge = Edge.recorded(resource.recorded)
         if edge is None:
             return
@@ -206,7 +223,11 @@ class MembershipReconciler:
     # --- deletion --------------------------------------------------------------------------
 
     def deletion_effect(self, resource: Resource) -> Effect:
-        """Wait for lldap if the user may have to leave the group."""
+        """Return how deleting this LldapMembership affects lldap.
+
+        The result is ACCESS if the user may have to leave the group. The deletion then waits until
+        lldap is reachable.
+        """
         view = self.cache_view()
         retain = says_retain(resource)
         if is_generated(resource):
@@ -218,7 +239,11 @@ class MembershipReconciler:
         return Effect.BOOKKEEPING if retain else Effect.ACCESS
 
     def plan_deletion(self, resource: Resource) -> list[Change]:
-        """List the groups that the user would leave, or stay in for other reasons."""
+        """Return the changes that deleting this LldapMembership would cause, for a dry run.
+
+        They name the groups that the user would leave, and the groups in which the user would stay
+        because of another grant.
+        """
         view = self._preview_admission(self.cache_view().of(resource), resource)
         plan = None if is_generated(resource) else _plan(view, resource)
         if plan is None:
@@ -227,13 +252,17 @@ class MembershipReconciler:
         return [*plan_leaves(plan), *changed, *later_leaves(plan)]
 
     def finalize(self, resource: Resource) -> None:
-        """Take the user out, unless the policy is Retain or something else asks for the group."""
+        """Remove the user from the group, because the LldapMembership is being deleted.
+
+        The user stays if deletionPolicy is Retain, or if another object asks for the membership.
+        """
         if self.deletion_effect(resource) is Effect.BOOKKEEPING:
             self._apply(resource)
             self.warn_of_remaining_access(resource)
             return
         held = [] if is_generated(resource) else _held_groups(self.cache_view(), resource)
-        # What the mirror does not show, such as an addition that landed late, goes too.
+        # Read the account from lldap again, because the lldap cache may not show the membership.
+        # For example, lldap may have added the member after the operator's request timed out.
         view = self._apply(
             resource, reread=_resolves(self.cache_view(), resource) and not is_generated(resource)
         )
@@ -246,7 +275,10 @@ class MembershipReconciler:
         """Do nothing, because a membership has no owner attribute in lldap."""
 
     def warn_of_remaining_access(self, resource: Resource) -> None:
-        """Warn if a retained member will now outlast spec.expiresAt."""
+        """Send a Warning event if the user is retained in the group before spec.expiresAt.
+
+        Once the LldapMembership is gone, the operator no longer removes the user at that time.
+        """
         view, expiry = self.cache_view(), resource.spec.get("expiresAt")
         if expiry and not has_expired(resource, view.now):
             self.telemetry.events.warning(
@@ -282,9 +314,11 @@ def _label(resource: Resource) -> str:
 
 
 def _granted_by_user(view: CacheView, resource: Resource) -> Edge | None:
-    """Return the edge of a generated membership that its user's pass has granted and recorded.
+    """Return the user and group ids if the LldapUser has already applied this membership.
 
-    Most passes are of this kind. They have only that to report, so they skip the decision.
+    That is the usual case for a generated LldapMembership, because the LldapUser's reconcile
+    records the grant and adds the member. The caller then only has to update the status. Return
+    None if the LldapMembership needs a full reconcile.
     """
     user, name = view.mirror.user(user_id_of(resource)), group_name_of(resource)
     group = view.mirror.group_by_name(name)
@@ -309,10 +343,11 @@ def _granted_by_user(view: CacheView, resource: Resource) -> Edge | None:
 
 
 def _is_granted(view: CacheView, resource: Resource, user: User, group: Group) -> bool:
-    """Tell whether the membership may put the member into its status.
+    """Return whether the user is in the group and the LldapMembership's status may say so.
 
-    The status of a generated membership proves a grant when the record is lost. So a member that
-    was added in lldap counts only once the name in spec.groups has a reason.
+    A generated LldapMembership also requires that the account has a grant for the group. Its status
+    is used to rebuild a lost record of grants, so a member that was only added in lldap's web UI
+    would otherwise look as if spec.groups had added it.
     """
     if not view.mirror.member(user.id, group.id):
         return False
@@ -327,7 +362,10 @@ def _verified(view: CacheView, resource: Resource, edge: Edge | None) -> Outcome
 
 
 def _groups(view: CacheView, resource: Resource) -> list[Group]:
-    """Return the group that the membership names, and those that its name has meant before."""
+    """Return the group in spec.groupName, and groups that had this name before a rename.
+
+    The renamed groups are found in the account's record of grants and in the signed status.
+    """
     user, name = view.mirror.user(user_id_of(resource)), group_key(group_name_of(resource))
     recorded = view.records.read(user, view.owner(user)).all_grants() if user else ()
     ids = {grant.group_id for grant in recorded if group_key(grant.name) == name}
@@ -349,7 +387,11 @@ def _decisions(view: CacheView, resource: Resource) -> list[Decision]:
 
 
 def _user_taking_over(view: CacheView, resource: Resource) -> Resource | None:
-    """Return the LldapUser whose spec.groups replaces an ended membership if admission agrees."""
+    """Return the LldapUser whose spec.groups takes over from this LldapMembership, or None.
+
+    This applies when an explicit LldapMembership is deleted or has expired, and spec.groups names
+    the same group. The API server must then admit a generated LldapMembership for that group.
+    """
     if is_generated(resource) or not (resource.deleting or has_expired(resource, view.now)):
         return None
     evaluations = (each for decision in _decisions(view, resource) for each in decision.evaluations)
@@ -357,7 +399,7 @@ def _user_taking_over(view: CacheView, resource: Resource) -> Resource | None:
 
 
 def _held_groups(view: CacheView, resource: Resource) -> list[int]:
-    """Return the ids of the groups that the membership has put its user into."""
+    """Return the ids of the user's groups for which this LldapMembership has a grant."""
     plan, key = _plan(view, resource), (resource.namespace, digest(resource.name))
     return [
         group_id
@@ -375,14 +417,19 @@ def _resolves(view: CacheView, resource: Resource) -> bool:
 
 
 def _resolve_if_first(view: CacheView, resource: Resource) -> tuple[User, Group]:
-    """Return the user and group that it means, unless another object comes first. Set Pending."""
+    """Return the account and the group that the LldapMembership names.
+
+    If either cannot be found, set the Pending condition and raise DependencyNotReady. Raise
+    Conflict if another explicit LldapMembership for the same user and group takes precedence.
+    """
     try:
         user, group = resolve(view, resource, resource.spec["userName"], group_name_of(resource))
     except ReasonedError as error:
         if isinstance(error.__cause__, MembershipValidationError):
             _set_pending(view, resource, type(error.__cause__).__name__, error.message)
         raise
-    # A membership that does not resolve is no rival. Else anybody could cause a Conflict.
+    # Ignore LldapMemberships whose namespace may not use this user or group. Otherwise an object in
+    # any namespace could put this LldapMembership into Conflict.
     competitors = [
         each
         for each in view.memberships(user.id, group.display_name)
@@ -404,13 +451,19 @@ def _resolve_if_first(view: CacheView, resource: Resource) -> tuple[User, Group]
 
 
 def _set_pending(view: CacheView, resource: Resource, reason: str, message: str) -> None:
-    if find(resource.recorded, PENDING):  # it keeps its place and its time
+    if find(resource.recorded, PENDING):
+        # The Pending condition was removed at the start of this reconcile. Restore the stored
+        # conditions, so that Pending keeps its position and its lastTransitionTime.
         resource.status["conditions"] = resource.recorded["conditions"]
     set_condition(resource, PENDING, "True", reason, message, now=lambda: view.now)
 
 
 def _resting(view: CacheView, resource: Resource) -> Outcome | None:
-    """Return the outcome of a membership that asks for nothing now, or None."""
+    """Return the outcome for an LldapMembership that currently adds no member, otherwise None.
+
+    Such an object has expired, names a disabled user, or only protects an existing member from
+    the group's exactMembers.
+    """
     user = view.mirror.user(user_id_of(resource))
     if has_expired(resource, view.now) and not is_generated(resource):
         message = f"{_label(resource)} expired at {resource.spec['expiresAt']}"
@@ -435,7 +488,7 @@ def _resting(view: CacheView, resource: Resource) -> Outcome | None:
 
 
 def _outlasting_cause(view: CacheView, resource: Resource) -> Cause | None:
-    """Return why the user stays in the group although the membership has expired."""
+    """Return why the user stays in the group after the LldapMembership has expired, or None."""
     user = view.mirror.user(user_id_of(resource))
     if user is None:
         return None
@@ -457,7 +510,11 @@ def _users_beside(view: CacheView, membership: Resource) -> list[Resource]:
 
 
 def _shows_a_spec(view: CacheView, membership: Resource) -> bool:
-    """Tell whether a user names the group, or may have before it was paused or put into dry-run."""
+    """Return whether an LldapUser's spec.groups may still need this generated LldapMembership.
+
+    An LldapUser that is paused or in dry-run always counts, because the last spec that the operator
+    applied may have named the group.
+    """
     return any(
         not view.is_active(user) or group_key(group_name_of(membership)) in named_groups(user)
         for user in _users_beside(view, membership)

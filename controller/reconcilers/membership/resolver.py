@@ -1,4 +1,7 @@
-"""Finds the user and the group that a membership names, or says what is missing. No calls."""
+"""Finds the account and the group that a membership names, or explains which of them is missing.
+
+It reads only the caches, and sends no request to lldap or the API server.
+"""
 
 import difflib
 
@@ -37,15 +40,19 @@ __all__ = [
     "validate_membership_references",
 ]
 
-_COMPARED = 10  # of the most similar names, for one that the namespace may know
+# To suggest a correction for a mistyped group name, this many similar names are searched for a
+# group that the namespace may know about.
+_COMPARED = 10
 
 
 def resolve(
     view: CacheView, asker: Resource, user_name: str, group_name: str
 ) -> tuple[User, Group]:
-    """Return the user and group that the names mean in the namespace of `asker`.
+    """Return the account and the group with these names, if the namespace of `asker` may use them.
 
-    Raises ReasonedError: ProtectedAccount, or DependencyNotReady with the matcher's error as cause.
+    Raise ReasonedError with the reason ProtectedAccount for the operator's own account, or for a
+    built-in group that does not allow the namespace. If the account or group is missing or
+    unavailable, the reason is DependencyNotReady and `__cause__` is UserNotFound or GroupNotFound.
     """
     namespace, instance = asker.namespace, view.settings.instance
     raise_if_own_account(view, user_key(user_name))
@@ -90,8 +97,8 @@ def _owned_group(view: CacheView, group: Group | None) -> dict[GroupCandidate, G
         return {}
     if view.is_active(owner) and lldap_name_of(owner) != name_of(group):
         return {}
-    # The object of a built-in group belongs to an instance by its name. Edits of its label are
-    # undone.
+    # Ignore the instance label on the LldapGroup of a built-in group. That object's name already
+    # contains the operator instance, and the operator reverts edits of the label.
     instance = view.settings.instance if is_built_in(name_of(group)) else instance_of(owner.raw)
     return {GroupCandidate(owner.namespace, instance, group.display_name): group}
 
@@ -99,7 +106,7 @@ def _owned_group(view: CacheView, group: Group | None) -> dict[GroupCandidate, G
 def _shared_user(
     view: CacheView, reference: MembershipReference, user: User | None
 ) -> dict[UserCandidate, User]:
-    """Offer an unmanaged account to the membership, if LLDAP_ALLOW_UNMANAGED_REFERENCES is set."""
+    """Return an unmanaged account as a candidate, if LLDAP_ALLOW_UNMANAGED_REFERENCES is set."""
     if user is None or view.owner(user) is not None or not view.is_open_to_all(user):
         return {}
     return {UserCandidate(reference.namespace, reference.instance, user.id): user}
@@ -108,7 +115,7 @@ def _shared_user(
 def _shared_group(
     view: CacheView, reference: MembershipReference, group: Group | None
 ) -> dict[GroupCandidate, Group]:
-    """Offer a group from outside the membership's namespace, if the group is shared with it.
+    """Return the group as a candidate if it is shared with the membership's namespace.
 
     A group is shared by spec.allowedNamespaces of its LldapGroup, or by
     LLDAP_ALLOW_UNMANAGED_REFERENCES if no object manages it.
@@ -122,7 +129,7 @@ def _shared_group(
 
 
 def allow_namespace_advice(group: Resource, namespace: str) -> str:
-    """Say which line to add to which object."""
+    """Return advice on how to add `namespace` to the LldapGroup's spec.allowedNamespaces."""
     if names_in(group.spec, ALLOWED_NAMESPACES):
         return f"add {namespace} to spec.{ALLOWED_NAMESPACES} of LldapGroup {group.key}"
     return f'add "{ALLOWED_NAMESPACES}: [{namespace}]" to the spec of LldapGroup {group.key}'
@@ -153,7 +160,8 @@ def _missing_dependency_error(
         how = " in spec.groups of the LldapUser"
     if beside:
         advice = f"wait, or see what {kind.kind} {min(each.name for each in beside)} says"
-    elif called.casefold() != name.casefold():  # it was named as Kubernetes does
+    elif called.casefold() != name.casefold():
+        # The membership uses the object's metadata.name instead of its username or displayName.
         advice = f'{kind.kind} {name} has the {field} "{called}": write that{how}'
     elif owner is not None and owner.namespace == asker.namespace:
         new_name = owner.spec.get(field)
@@ -167,7 +175,10 @@ def _missing_dependency_error(
 
 
 def _describe_absence(view: CacheView, namespace: str, kind: Kind, name: str) -> str:
-    """Say what lldap has of a name for which the namespace has no object, and what to do."""
+    """Return advice for a username or group name that no object in the namespace declares.
+
+    The advice depends on whether lldap has the account or group, and on who manages it.
+    """
     mirror, settings = view.mirror, view.settings
     thing = "user" if kind is LLDAP_USER else "group"
     entry = mirror.user(name) if kind is LLDAP_USER else mirror.group_by_name(name)
@@ -198,7 +209,11 @@ def _describe_absence(view: CacheView, namespace: str, kind: Kind, name: str) ->
 
 
 def _nearest_group(view: CacheView, namespace: str, name: str) -> str | None:
-    """Return the most similar name. Groups that other namespaces keep to themselves stay secret."""
+    """Return the group name that is most similar to `name`, or None if no name is similar.
+
+    Groups that another namespace owns and does not share are skipped, so that their names do not
+    leak into this namespace's status messages.
+    """
     groups = {name_of(each): each for each in view.mirror.groups()}
     for key in difflib.get_close_matches(group_key(name), groups, n=_COMPARED):
         group = groups[key]

@@ -1,4 +1,8 @@
-"""Writes the fields of a membership's status that prove its grant if the record is lost."""
+"""Writes the fields of an LldapMembership's status that identify its membership in lldap.
+
+If the account's record of grants (the attribute kubernetes-grants) is lost, the operator rebuilds
+the LldapMembership's grant from these fields.
+"""
 
 from controller.access.cacheview import CacheView
 from controller.access.edge import ADDED, Edge
@@ -8,14 +12,17 @@ from lldap import Group, User
 
 
 def record_who_added(view: CacheView, resource: Resource, user: User, group: Group) -> None:
-    """Write whether the operator added the member."""
-    if not is_generated(resource):  # The LldapUser's copy of the record omits this membership.
+    """Set status.addedByOperator, which is false if the user was already in the group."""
+    # Only an explicit LldapMembership needs the field. The LldapUser's status has a backup of the
+    # grants from spec.groups, but omits explicit LldapMemberships in the group's own namespace.
+    if not is_generated(resource):
         grants = view.account(user).record.grants_for(group)
         resource.status[ADDED] = bool(grants) and all(each.given for each in grants)
 
 
 def record_edge(view: CacheView, resource: Resource, edge: Edge) -> None:
-    """Write the user and the group, and sign them."""
+    """Write the ids and uuids of the user and the group to the status, with a signature."""
     edge.record(resource.status)
     signature = view.signer.sign(resource.uid, view.settings.instance, edge.signed_values)
-    resource.status["seal"] = signature  # None, without a key, is left out when it is written
+    # Without a signing key the signature is None, and the field is omitted from the stored status.
+    resource.status["seal"] = signature

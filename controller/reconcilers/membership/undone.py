@@ -1,4 +1,8 @@
-"""Tells a change of members that undoes somebody's work in lldap from one that a manifest asks."""
+"""Reports when the operator reverts a change of group members that a person made in lldap.
+
+The report goes to status.undoneChanges of the LldapUser or LldapGroup. Members that are added or
+removed because a manifest changed are not reported.
+"""
 
 from controller.access.cacheview import Account, CacheView
 from controller.access.edge import Edge
@@ -16,9 +20,11 @@ from lldap import Group
 def note_added_again(
     undone: UndoneChanges, view: CacheView, account: Account, group: Group, source: Resource
 ) -> None:
-    """Note a member that was put back. `account` has the record from before this pass.
+    """Report an undone change if the member that was just added had been removed in lldap.
 
-    A grant is recorded before the account joins, so the statuses have to show that it did join.
+    `account` must have the record of grants from before this reconcile. A recorded grant does not
+    show that the account was ever a member, because grants are written before the account joins.
+    So the status of the objects that ask for the membership must also show an earlier success.
     """
     is_written = source.kind != LLDAP_MEMBERSHIP.kind or not is_generated(source)
     asking = filter(None, (account.owner, source if is_written else None))
@@ -32,7 +38,7 @@ def note_added_again(
 
 
 def note_removed_again(undone: UndoneChanges, account: Account, decision: Decision) -> None:
-    """Note a member that somebody added in lldap, and that the operator has removed."""
+    """Report an undone change if the member that was just removed had been added in lldap."""
     source, group = decision.source, decision.group
     if source is None or account.record.grants_for(group):
         return

@@ -1,4 +1,4 @@
-"""Builds the LldapMembership reconciler, and the parts with which other kinds change members."""
+"""Builds the LldapMembership reconciler, and the shared components that change group members."""
 
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -15,7 +15,7 @@ from controller.reconcilers.membership.writer import MembershipWriter
 
 @dataclass(frozen=True, kw_only=True)
 class AccessDependencies:
-    """Holds the parts that decide and change who is in a group."""
+    """The components that the user, group and membership reconcilers use to change members."""
 
     cache_view: Callable[[], CacheView]
     confirmation: Confirmation
@@ -25,7 +25,7 @@ class AccessDependencies:
 
 
 def build_access_dependencies(deps: SharedDependencies) -> AccessDependencies:
-    """Build the parts that users, groups and memberships share to change members."""
+    """Build the components that the reconcilers share to add and remove group members."""
     directory = deps.directory
     grants = GrantRecords(deps.signer, deps.settings.instance)
 

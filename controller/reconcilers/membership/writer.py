@@ -1,7 +1,9 @@
-"""Adds accounts to groups and takes them out, as `controller.access` decides.
+"""Adds accounts to lldap groups and removes them, as `controller.access` decides.
 
-A grant is recorded before the account joins, and erased after it has left. So whatever ends a pass,
-the next one knows what is left to take back.
+A grant is one cause for a membership, and is stored in the account's attribute kubernetes-grants
+(the record of grants). The grant is written before the account joins the group, and erased after
+the account has left. So if a reconcile is interrupted, the next reconcile still knows which
+memberships the operator is responsible for.
 """
 
 from collections.abc import Collection, Iterable, Sequence
@@ -48,12 +50,13 @@ from lldap import Group, LldapError, NotFound, Rejected, User
 from lldap.names import LLDAP_ADMIN
 
 MARIADB_ATTRIBUTE_BYTES = 65_535
-_BYTES_PER_VALUE = 8  # lldap stores the length before each value of a list.
+# lldap stores each value of a list attribute with a length prefix of this many bytes.
+_BYTES_PER_VALUE = 8
 _NAMES_IN_AN_EVENT = 15
 
 
 def plan_leaves(plan: AccessPlan) -> list[Leave]:
-    """Return the changes of a plan that take access away."""
+    """Return a `Leave` change for each group that the account has to leave."""
     user, groups = plan.account.user.id, plan.account.group_ids
     return [
         Leave(
@@ -66,10 +69,12 @@ def plan_leaves(plan: AccessPlan) -> list[Leave]:
 
 
 def changed_grants(plan: AccessPlan) -> list[Change]:
-    """Name the groups in which the account stays, while a reason ends or spec.groups takes over.
+    """Describe the groups in which the account stays although its grants for them change.
 
-    A deletion in dry-run must wait for these too. Else an ended reason would outlive its object and
-    keep the member, or a retained account would leave with its last membership.
+    Either one of several grants ends, or spec.groups gains a grant. An object that is deleted in
+    dry-run must keep its finalizer until these changes are made. Otherwise the ended grant would
+    stay recorded and keep the member in the group. Or a retained account would lack the grant from
+    spec.groups, and leave the group when its last LldapMembership is deleted.
     """
     user, changes = plan.account.user.id, list[Change]()
     for each in plan.decisions:
@@ -85,13 +90,21 @@ def changed_grants(plan: AccessPlan) -> list[Change]:
 
 
 def later_joins(plan: AccessPlan) -> list[Change]:
-    """Name the groups that their own objects add the account to once its LldapUser is gone."""
+    """Describe the groups that the account will join once its LldapUser is gone.
+
+    For example, an LldapGroup's includeGroups adds the account when the LldapUser no longer blocks
+    that.
+    """
     user = plan.account.user.id
     return [Change(f"add {user} to {each.group.display_name}") for each in plan.joins_without_owner]
 
 
 def later_leaves(plan: AccessPlan) -> list[Change]:
-    """Name the groups that a member loses after a deletion, although the deletion retains it."""
+    """Describe the groups that the account will lose to exactMembers after an object is deleted.
+
+    The deletion itself leaves the account in these groups, but no object declares the member any
+    more.
+    """
     user = plan.account.user.id
     return [
         Change(f"take {user} out of {each.group.display_name} afterwards, since {each.cause}")
@@ -100,7 +113,7 @@ def later_leaves(plan: AccessPlan) -> list[Change]:
 
 
 def plan_joins(plan: AccessPlan) -> list[Change]:
-    """Return the changes of a plan that give access, the record first."""
+    """Return the update of the record of grants, if any, and a `Join` for each new group."""
     user = plan.account.user.id
     record = [RecordGrants("", plan.record)] if plan.changes_record else []
     joins = [Join(f"add {user} to {each.group.display_name}", user, each) for each in plan.join]
@@ -111,7 +124,8 @@ def plan_joins(plan: AccessPlan) -> list[Change]:
 class MembershipWriter:
     """Changes the members of groups in lldap. It is thread-safe.
 
-    A method that takes a User wants it read under the account's lock, which the caller holds.
+    To call a method that takes a `User`, hold the account's lock and pass a `User` that was read
+    under that lock.
     """
 
     directory: LiveDirectory
@@ -130,7 +144,11 @@ class MembershipWriter:
         overdue: Group | None = None,
         reread: bool = False,
     ) -> None:
-        """Observe, plan and apply for one account; see `plan_access`. No call if all is so."""
+        """Add one account to groups and remove it from groups, as the objects require.
+
+        `plan_access` explains `groups` and `overdue`. If the caches show nothing to change, no
+        request is sent to lldap unless `reread` is set. This method takes the account's lock.
+        """
 
         def differs() -> bool:
             user = self.directory.mirror.user(user_id)
@@ -143,7 +161,7 @@ class MembershipWriter:
         if not differs():
             return
         with self.directory.writing(_subject(view), [user_lock(user_id)]):
-            # Whoever had the lock may have done it.
+            # Check again, because another worker may have made the changes while it held the lock.
             if differs() and (user := self.directory.read_user(user_id)) is not None:
                 current = groups and view.groups(each.id for each in groups)
                 self.revoke_and_grant(view, user, current, overdue=overdue)
@@ -156,7 +174,10 @@ class MembershipWriter:
         *,
         overdue: Group | None = None,
     ) -> None:
-        """Apply all that is planned. Neither kind of change waits for the other."""
+        """Remove the account from the groups that it must leave, then add it to new groups.
+
+        A failed removal does not prevent the additions. The first error is raised at the end.
+        """
         failures, plan = Failures(), plan_access(view, user, groups, overdue=overdue)
         if changes := [c for c in plan_leaves(plan) if not _is_left_to_user(view, plan, c)]:
             with failures.deferred():
@@ -168,10 +189,10 @@ class MembershipWriter:
         failures.raise_first()
 
     def set_timer(self, view: CacheView, plan: AccessPlan) -> None:
-        """Have the object reconciled when a verdict of the plan changes by itself.
+        """Schedule another reconcile for the time at which a decision in the plan expires.
 
-        A group's object is reconciled too if it has to name the member for removal first, or if
-        its dry run may have to say something else of the account.
+        Also enqueue a group's LldapGroup if that object has to announce the member's removal, or
+        if it is in dry-run and its preview may have changed.
         """
         for decision in plan.decisions:
             owner = plan.facts.groups[decision.group.id].owner
@@ -183,7 +204,11 @@ class MembershipWriter:
     # --- revoking --------------------------------------------------------------------------
 
     def revoke(self, view: CacheView, user: User, changes: Sequence[Leave]) -> None:
-        """Take the account out, end what its sessions may still do, then erase the grants."""
+        """Remove the account from the groups in `changes`, then erase its grants for them.
+
+        If a group gave privileges in lldap, try to end the account's sessions before erasing the
+        grants, because a login token keeps the privileges that it was issued with.
+        """
         account, failures = view.account(user), Failures()
         self._report_lost_groups(view, account, changes)
         left: list[Group] = []
@@ -205,7 +230,12 @@ class MembershipWriter:
         failures.raise_first()
 
     def _record_due_logout(self, view: CacheView, account: Account, group: Group) -> None:
-        """Rights that were given in lldap leave no grant from which a later pass could tell."""
+        """Record that the account must be logged out, before it leaves a privileged group.
+
+        This is needed only for a member that was added in lldap, and so has no grant. If this
+        reconcile were interrupted after the removal, the next reconcile would otherwise not know
+        that the account's sessions still have the group's privileges.
+        """
         if gives_privileges(group) and account.owner and not account.record.grants_for(group):
             user = self.directory.latest(account.user)
             record = self.records.read(user, account.owner).without({group.id})
@@ -234,12 +264,14 @@ class MembershipWriter:
         if settings.mass_deletion_threshold and is_last_admin(
             view.mirror, settings.own_user, user.id
         ):
-            with suppress(LldapError):  # The note holds up no revocation.
+            # Failing to record the last admin in lldap must not prevent the member's removal.
+            with suppress(LldapError):
                 self.directory.edit_notes(lambda admins: with_last_admin(admins, user))
 
     def _remove_member(self, view: CacheView, user: User, group_id: int) -> None:
         with self.directory.locks.hold([group_lock(group_id)]):
-            with suppress(NotFound):  # Somebody was faster.
+            # NotFound means that the account is already out of the group.
+            with suppress(NotFound):
                 self.directory.client.remove_user_from_group(user.id, group_id)
             self.directory.mirror.remove_edge(user.id, group_id)
         self.recount(view, view.groups([group_id]))
@@ -247,7 +279,10 @@ class MembershipWriter:
     def _report_lost_groups(
         self, view: CacheView, account: Account, changes: Sequence[Leave]
     ) -> None:
-        """Name the groups before the account leaves them, for afterwards nothing knows them."""
+        """Warn of the groups that a disabled account loses and that no manifest will bring back.
+
+        Call this before the removal, because lldap no longer shows these memberships afterwards.
+        """
         is_disabled = any(each.decision.cause is Cause.DISABLED for each in changes)
         leaving = {each.decision.group.display_name for each in changes}
         lost = [n for n in lost_groups(view, account.user) if n in leaving] if is_disabled else []
@@ -262,7 +297,7 @@ class MembershipWriter:
     # --- granting --------------------------------------------------------------------------
 
     def grant(self, view: CacheView, user: User, changes: Sequence[Change]) -> None:
-        """Write the record, then add the account to the groups."""
+        """Write the account's record of grants, then add the account to the groups in `changes`."""
         account, failures = view.account(user), Failures()
         for change in changes:
             if isinstance(change, RecordGrants):
@@ -275,7 +310,8 @@ class MembershipWriter:
     def _add(self, view: CacheView, account: Account, decision: Decision) -> None:
         user, group, mirror = account.user, decision.group, self.directory.mirror
         if decision.through is not None and not mirror.member(user.id, decision.through.id):
-            return  # joining the included group has just failed
+            # This membership depends on an included group, which the account has failed to join.
+            return
         source = decision.source or _subject(view)
         drift = self.telemetry.drift(source)
         if Edge.recorded(source.recorded) == Edge.between(user, group):
@@ -283,7 +319,8 @@ class MembershipWriter:
         with self.directory.locks.hold([group_lock(group.id)]):
             now = mirror.group(group.id)
             if now is None or (now.uuid, now.display_name) != (group.uuid, group.display_name):
-                raise StaleObject  # renamed or deleted while we waited for its lock
+                # The group was renamed or deleted while this worker waited for the group's lock.
+                raise StaleObject
             self._add_member_locked(view, user, group)
         drift.repaired()
         if group.id in account.record.grants:
@@ -305,7 +342,11 @@ class MembershipWriter:
         self.recount(view, [group])
 
     def _recover_lost_add(self, user: User, group: Group, error: LldapError) -> None:
-        """Return if the account is in the group all the same; else say which one is missing."""
+        """Handle an error from adding a member, by reading the account and group from lldap.
+
+        Return normally if the account is in the group despite the error. Raise DependencyNotReady
+        if the account or the group no longer exists. Otherwise raise `error` again.
+        """
         account = self.directory.read_user(user.id)
         if account is None or account.uuid != user.uuid:
             missing = f"account {user.id}"
@@ -324,22 +365,27 @@ class MembershipWriter:
     # --- accounts in the recycle bin -------------------------------------------------------
 
     def erase_grants(self, view: CacheView, user: User, group_ids: set[int]) -> None:
-        """Write the record without these groups."""
+        """Remove the grants for these groups from the account's record of grants in lldap."""
         self._write_record(view, user, view.account(user).record.without(group_ids))
 
     def add_by_hand_locked(self, view: CacheView, user: User, group: Group) -> None:
-        """Add the account to a group and record no reason. The caller holds the group's lock."""
+        """Add the account to the group without recording a grant, as lldap's web UI would.
+
+        The caller must hold the group's lock.
+        """
         if not self.directory.mirror.member(user.id, group.id):
             self._add_member_locked(view, user, group)
 
-    # --- the record ------------------------------------------------------------------------
+    # --- the record of grants --------------------------------------------------------------
 
     def _write_record(self, view: CacheView, user: User, record: GrantRecord) -> None:
         stored = parse_record(stored_values(user))
         record = record.without({key for key in record.group_ids if not view.mirror.group(key)})
         revision, owner = next_revision(stored, record), view.owner(user)
         if owner and is_suspended(owner) and owner.recorded.get("grants") and not record.group_ids:
-            # Without the attribute, the copy in a status that is not updated would count again.
+            # The LldapUser is paused or in dry-run, so its backup in status.grants is not updated.
+            # Store a revision so that the attribute is not removed. Otherwise the operator would
+            # fall back to that backup, and the erased grants would count again.
             revision = max(revision, 1)
         record = replace(record, revision=revision)
         if not record.is_equivalent(stored):
@@ -366,17 +412,19 @@ class MembershipWriter:
             ) from error
 
     def _enqueue_others(self, view: CacheView, account: Account, decision: Decision) -> None:
-        """Queue the other objects whose status tells of the membership."""
+        """Enqueue the LldapUser and the LldapMemberships whose status reports this membership."""
         group = decision.group
         memberships = view.memberships(account.user.id, group.display_name)
-        if decision.cause is Cause.NOT_NAMED:  # The generated one is about to be deleted.
+        if decision.cause is Cause.NOT_NAMED:
+            # The group was removed from spec.groups, so its generated LldapMembership is about to
+            # be deleted and needs no status update.
             memberships = [each for each in memberships if not is_generated(each)]
         for each in (account.owner, *memberships):
             if each is not None and not view.is_subject(each):
                 self.queues.add(each.kind, each.key, PRIORITY_CHANGED, overtake=False)
 
     def recount(self, view: CacheView, groups: Iterable[Group]) -> None:
-        """Have the objects of these groups count their members again, a little later."""
+        """Enqueue these groups' LldapGroups after a delay, to update status.memberCount."""
         for owner in filter(None, map(view.owner, groups)):
             if not view.is_subject(owner):
                 enqueue_recount(self.queues, owner)
@@ -388,7 +436,11 @@ def _subject(view: CacheView) -> Resource:
 
 
 def _is_left_to_user(view: CacheView, plan: AccessPlan, change: Leave) -> bool:
-    """Tell whether a generated membership lets its LldapUser try to set the password first."""
+    """Return whether a generated LldapMembership leaves this removal to the LldapUser's reconcile.
+
+    That is the case if the account would stay in the group once its password has been replaced.
+    The LldapUser gets the chance to set the password first, which makes the removal unnecessary.
+    """
     subject, owner = _subject(view), plan.account.active_owner
     return (
         subject.kind == LLDAP_MEMBERSHIP.kind
@@ -400,7 +452,11 @@ def _is_left_to_user(view: CacheView, plan: AccessPlan, change: Leave) -> bool:
 
 
 def _noted(record: GrantRecord, account: Account, groups: list[Group], by: str = "") -> GrantRecord:
-    """Note sessions to end when the password is known, or the account is deleted."""
+    """Return `record` with a note for each group whose privileges open sessions may still have.
+
+    The notes let the operator end the sessions later, when it knows the password or deletes the
+    account. An account without an LldapUser gets no notes.
+    """
     notes = {
         group.id: Grant(source=Source.SESSION, group_id=group.id, group_uuid=group.uuid, by=by)
         for group in groups
