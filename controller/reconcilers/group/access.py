@@ -44,7 +44,10 @@ MEMBER_COUNT = "memberCount"
 
 @dataclass(frozen=True, kw_only=True)
 class GroupMembers:
-    """Changes the members of one group. It is thread-safe, and the caller holds no lock."""
+    """Adds and removes a group's members as the spec of its LldapGroup requires.
+
+    It is thread-safe. It locks accounts and groups itself, so the caller must not hold their locks.
+    """
 
     cache_view: Callable[[], CacheView]
     members: MembershipWriter
@@ -53,7 +56,10 @@ class GroupMembers:
     events: EventRecorder
 
     def converge(self, resource: Resource, group: Group) -> str:
-        """Apply the spec, and return what the object's message is to add."""
+        """Apply allowedNamespaces, includeGroups and exactMembers to the group's members.
+
+        Return text to append to the message of the Ready condition, which may be empty.
+        """
         view, failures, note = self.cache_view().of(resource, group), Failures(), ""
         in_use = resource.spec.get(ALLOWED_NAMESPACES) or included_groups(resource)
         if in_use:
@@ -78,16 +84,21 @@ class GroupMembers:
         return note
 
     def enqueue_referrers(self, names: Collection[str]) -> None:
-        """Queue the objects that name these groups. A renaming can come long after its edit."""
+        """Enqueue the LldapGroups and LldapUsers that refer to these group names, after a rename.
+
+        The watch event for the edit of displayName is not enough, because the rename in lldap can
+        happen much later, for example when the new name was still taken.
+        """
         cache = self.cache_view().cache
         enqueue_groups_above(self.queues, cache, names)
         enqueue_users_naming(self.queues, cache, names)
 
     def wake_refused_users(self, resource: Resource, names: Collection[str]) -> None:
-        """Queue the LldapUsers that name a new or restored group which is closed to them.
+        """Enqueue the LldapUsers that name a new or restored group, if it refuses a namespace.
 
-        Their memberships stay unready for the same reason, so no watch event queues these users.
-        Their status would go on saying that the group is missing or in the recycle bin.
+        The LldapMemberships in a refused namespace keep the reason DependencyNotReady, so no watch
+        event enqueues their LldapUsers. Without this call, the status of those users would still
+        say that the group is missing or in the recycle bin.
         """
         cache = self.cache_view().cache
         for name in names:
@@ -96,7 +107,11 @@ class GroupMembers:
                 enqueue_users_naming(self.queues, cache, [name])
 
     def _enqueue_protected_users(self, view: CacheView, resource: Resource, group: Group) -> None:
-        """Queue the LldapUsers that the group may have blocked until it allowed their namespace."""
+        """Enqueue the members' LldapUsers that report ProtectedAccount but may now be unblocked.
+
+        An LldapUser may not change a member of a built-in group until that group allows the
+        LldapUser's namespace.
+        """
         for member in view.mirror.members(group.id):
             for user in view.cache.by_lldap_name(LLDAP_USER, member):
                 is_blocked = ready_of(user.recorded).get("reason") == Reason.PROTECTED_ACCOUNT
@@ -104,7 +119,10 @@ class GroupMembers:
                     self.queues.add(user.kind, user.key, PRIORITY_CHANGED, overtake=False)
 
     def apply(self, resource: Resource, group: Group) -> None:
-        """Apply all but exactMembers. Members come first, because they may have to leave."""
+        """Apply allowedNamespaces and includeGroups, but not exactMembers.
+
+        Existing members are handled before new members, so that additions do not delay removals.
+        """
         view = self.cache_view().of(resource, group)
         self._apply_to(_concerned(view, resource, group), resource, group)
 
@@ -112,7 +130,8 @@ class GroupMembers:
         failures = Failures()
         for user in users:
             with failures.deferred():
-                # Anew for each: a long pass must see a later edit or expiry.
+                # Take a new view for each user. A large group takes long to reconcile, and an
+                # object may be edited or expire in that time.
                 view = self.cache_view().of(resource, group if resource.deleting else None)
                 if not view.is_subject(owner := view.owner(group)) or is_suspended(
                     owner or resource
@@ -122,9 +141,13 @@ class GroupMembers:
         failures.raise_first()
 
     def changes(self, resource: Resource, group: Group) -> list[Change]:
-        """Return what `converge` would change, or `apply` if the object is deleted."""
+        """Return the membership changes that a reconcile would make, without making them.
+
+        exactMembers is ignored if the LldapGroup is being deleted.
+        """
         view = self.cache_view().of(resource, group)
-        if group.uuid and not resource.deleting:  # A group that is still to be created has none.
+        # The uuid is empty when a dry run previews a group that does not exist in lldap yet.
+        if group.uuid and not resource.deleting:
             self.exact.reread_if_exact(view, resource, group)
         users, undeclared_members = (
             {each.id: each for each in _concerned(view, resource, group)},
@@ -134,7 +157,9 @@ class GroupMembers:
             undeclared_members = set(self.exact.undeclared_members(view, resource, group))
             found = filter(None, map(view.mirror.user, sorted(undeclared_members)))
             users |= {each.id: each for each in found}
-        if is_built_in(group.display_name):  # Allowing a namespace lets its lock-outs go ahead.
+        if is_built_in(group.display_name):
+            # Include disabled members. Once a built-in group allows their namespace, they are no
+            # longer protected from being locked out, and so they leave the group.
             found = filter(None, map(view.mirror.user, view.mirror.members(group.id)))
             users |= {u.id: u for u in sorted(found, key=name_of) if view.account(u).disabled}
         changes: list[Change] = []
@@ -150,7 +175,11 @@ class GroupMembers:
         return changes
 
     def leaves_above(self, resource: Resource, group: Group) -> list[Change]:
-        """Return who loses an including group with exactMembers once the object is gone."""
+        """Predict the removals from including groups after this LldapGroup is deleted with Retain.
+
+        An including group with exactMembers can remove this group's members once no object manages
+        this group.
+        """
         view = replace(self.cache_view().of(resource, group), retaining=True)
         mirror, above = view.mirror, view.cache.groups_above([name_of(group)])
         if view.settings.allow_unmanaged_references or not any(map(is_exact, above)):
@@ -158,17 +187,24 @@ class GroupMembers:
         users = filter(None, map(mirror.user, sorted(mirror.members(group.id))))
         plans = (plan_access(view, user, [group]) for user in users)
         changes = [each for plan in plans for each in later_leaves(plan)]
-        if changes:  # Changes of the including groups do not wake an included one.
+        if changes:
+            # Refresh this prediction with a timer, because an edit of an including LldapGroup does
+            # not enqueue the groups that it includes.
             self.queues.set_timer(resource, PATIENCE_SECONDS)
         return changes
 
     def _report_kept_members(
         self, view: CacheView, resource: Resource, group: Group, concerned: list[User]
     ) -> str:
-        """Warn of members whom only an older release allowed, and note the spec's generation."""
+        """Warn of members that an older release added and that this release would not allow.
+
+        These members stay until the spec is next edited, so the current generation is stored in
+        status.keptAtGeneration. Return text for the Ready message, or "" if there are none.
+        """
         kept = {each.id for each in concerned if _is_kept(view, resource, group, each)}
         if not kept:
-            # After a change of the spec the note stays, or the members would be kept once more.
+            # Leave status.keptAtGeneration in place if the spec was edited since it was set.
+            # Without the field, members from an older release would be allowed to stay again.
             if resource.recorded.get(KEPT_AT_GENERATION) == resource.generation:
                 resource.status.pop(KEPT_AT_GENERATION, None)
             return ""
@@ -185,7 +221,11 @@ class GroupMembers:
 
 
 def _concerned(view: CacheView, resource: Resource, group: Group) -> Iterator[User]:
-    """Yield those whose reasons the group's spec can end, then the members of included groups."""
+    """Yield the accounts whose membership can depend on the LldapGroup's spec.
+
+    Accounts that are members or have a recorded grant come first, because they may have to leave.
+    They are followed by the members of included groups that are not in this group yet.
+    """
     mirror = view.mirror
     members = mirror.members(group.id)
     below = filter(None, map(mirror.group_by_name, _nesting(view, resource, group).groups))
@@ -207,7 +247,10 @@ def _concerned(view: CacheView, resource: Resource, group: Group) -> Iterator[Us
 
 
 def _is_kept(view: CacheView, resource: Resource, group: Group, user: User) -> bool:
-    """Tell whether the member stays only because an upgrade takes nobody out."""
+    """Return whether the member stays only because an older release of the operator added it.
+
+    The current release would not allow the member, but an upgrade must not remove existing members.
+    """
     account = view.account(user)
     is_current = any(each.author for each in account.record.grants_for(group))
     if is_current or group.id not in account.group_ids:
@@ -257,7 +300,9 @@ def _raise_if_includes_broken(view: CacheView, resource: Resource, top: Group) -
             )
         elif group and owner and is_built_in(name) and not allows(owner, resource.namespace):
             if resource.status.get(KEPT_AT_GENERATION) == resource.generation:
-                continue  # An upgrade makes no group unready. The message names the kept members.
+                # An older release allowed this inclusion, and an upgrade must not make the group
+                # unready. The Ready message already lists the members that are kept.
+                continue
             problem = f"it is a built-in group; {allow_namespace_advice(owner, resource.namespace)}"
         elif owner is None and not (group and view.is_open_to_all(group)):
             problem = restore_advice(view.mirror, LLDAP_GROUP, name) or (

@@ -1,4 +1,4 @@
-"""Creates and reconciles the objects that stand for lldap's three built-in groups."""
+"""Creates and reconciles the LldapGroups that represent lldap's three built-in groups."""
 
 from dataclasses import dataclass
 
@@ -27,10 +27,14 @@ from lldap.names import LLDAP_ADMIN
 
 @dataclass(frozen=True, kw_only=True)
 class VirtualGroupReconciler:
-    """Keeps the objects of the built-in groups. In lldap it changes only their members."""
+    """Reconciles the LldapGroups that the operator creates for lldap's built-in groups.
+
+    It changes the members of these groups, but never creates, renames or deletes a group in lldap.
+    """
 
     kind = LLDAP_GROUP
-    finalizer = ""  # one would hang an uninstall
+    # These objects get no finalizer, because it would block their deletion during an uninstall.
+    finalizer = ""
 
     settings: Settings
     kube: Kube
@@ -39,12 +43,15 @@ class VirtualGroupReconciler:
     telemetry: Telemetry
 
     def ensure(self, key: str) -> None:
-        """Create the object if it is one of the three; raises what the REST client raises."""
+        """Create the LldapGroup `key` (`namespace/name`) if it represents a built-in group.
+
+        Errors of the REST client are passed on to the caller.
+        """
         if key in virtual_groups(self.settings):
             self._apply(key)
 
     def _apply(self, key: str) -> Object:
-        """Create the object, or undo changes of its spec, label and annotation."""
+        """Create the LldapGroup, or reset its displayName, label and annotation by applying it."""
         settings, (namespace, name) = self.settings, key.split("/")
         body: Object = {
             "apiVersion": API_VERSION,
@@ -60,7 +67,7 @@ class VirtualGroupReconciler:
         return self.kube.apply(LLDAP_GROUP.kind, namespace, name, body)
 
     def converge(self, resource: Resource, _client: object) -> Outcome:
-        """Undo edits of the object, and apply what it says about the group's members."""
+        """Revert unsupported edits of the LldapGroup, then apply its spec to the members."""
         group = virtual_groups(self.settings)[resource.key]
         self._restore(resource, group)
         if group == LLDAP_ADMIN and self.directory.gate.outage:
@@ -84,14 +91,21 @@ class VirtualGroupReconciler:
         return converged(Reason.BUILT_IN, f"{group} is a built-in group of lldap{note}")
 
     def _warn_of_last_admin(self, resource: Resource) -> None:
-        """Go by the count of members, so that it does not matter how the last one has left."""
+        """Send a Warning event if lldap_admin has shrunk and only the operator is left as admin.
+
+        Comparing status.memberCount detects the loss whether the operator or a person removed the
+        last admin.
+        """
         has_shrunk = resource.recorded.get(MEMBER_COUNT, 0) > resource.status[MEMBER_COUNT]
         if has_shrunk and not other_admins(self.directory.mirror, self.settings.own_user):
             note = f"{NO_ADMIN_LEFT}. Add lldap_admin to a person's spec.groups, or see {WAY_BACK}"
             self.telemetry.events.warning(resource, EventReason.NO_ADMIN_LEFT, note)
 
     def _restore(self, resource: Resource, group: str) -> None:
-        """Undo somebody's change and send an event."""
+        """Revert unsupported edits of a built-in group's LldapGroup, and send a Warning event.
+
+        In the spec, people may set only exactMembers and allowedNamespaces.
+        """
         spec = {name: value for name, value in resource.spec.items() if value is not None}
         desired = {
             name: value
@@ -104,7 +118,8 @@ class VirtualGroupReconciler:
         moved = instance_of(resource.raw) != self.settings.instance
         if not (foreign or unmarked or moved):
             return
-        if foreign:  # an apply leaves the fields that others have added
+        if foreign:
+            # Replace the whole spec, because server-side apply keeps other managers' fields.
             operations: list[Object] = [
                 {"op": "test", "path": "/metadata/uid", "value": resource.uid},
                 {"op": "replace", "path": "/spec", "value": desired},
@@ -112,7 +127,9 @@ class VirtualGroupReconciler:
             resource.refreshed(self.kube.json_patch(resource, operations))
         resource.refreshed(self._apply(resource.key))
         if not (foreign or moved or resource.recorded):
-            return  # A manifest has made the object before the operator could.
+            # A manifest created the object before the operator did, so only the annotation was
+            # missing. That needs no Warning.
+            return
         self.telemetry.events.warning(
             resource,
             EventReason.SPEC_RESTORED,
@@ -121,11 +138,11 @@ class VirtualGroupReconciler:
         )
 
     def plan(self, resource: Resource, _client: object) -> list[str]:
-        """Describe the changes for a dry run."""
+        """Describe what a reconcile would change, for an LldapGroup in dry-run."""
         return describe_changes(self.changes(resource))
 
     def changes(self, resource: Resource) -> list[Change]:
-        """Return what a pass would change."""
+        """Return the membership changes that a reconcile would make, without making them."""
         group = self.directory.mirror.group_by_name(virtual_groups(self.settings)[resource.key])
         return [] if group is None else self.members.changes(resource, group)
 

@@ -1,4 +1,8 @@
-"""Deletes an LldapGroup: first the revocations of its last spec, then the group itself."""
+"""Carries out the deletion of an LldapGroup in lldap.
+
+Members that the object's last spec no longer allows are removed first. Then the group is retained,
+handed over to a successor, moved to the recycle bin or deleted.
+"""
 
 from dataclasses import dataclass
 
@@ -18,7 +22,10 @@ from lldap import Group
 
 @dataclass(frozen=True, kw_only=True)
 class GroupDeletion:
-    """Tells the deletion path what becomes of a group. One thread at a time works on an object."""
+    """Plans and carries out the changes in lldap when an LldapGroup is deleted.
+
+    Only one thread at a time may work on the same object.
+    """
 
     directory: LiveDirectory
     entries: EntryDeletion
@@ -26,7 +33,11 @@ class GroupDeletion:
     events: EventRecorder
 
     def deletion_effect(self, resource: Resource) -> Effect:
-        """Wait for lldap unless the group stays, and nobody has to leave it."""
+        """Return how deleting this LldapGroup affects lldap.
+
+        The result is ACCESS if the deletion must wait until lldap is reachable, for example because
+        the group is deleted or a member may have to leave it. Otherwise it is BOOKKEEPING.
+        """
         if self.entries.needs_lldap(resource):
             return Effect.ACCESS
         if self.directory.mirror.loaded:
@@ -36,7 +47,7 @@ class GroupDeletion:
         return Effect.ACCESS if revokes else Effect.BOOKKEEPING
 
     def plan_deletion(self, resource: Resource) -> list[Change]:
-        """List who would leave the group, and what would become of it."""
+        """Return the member removals and the change to the group that a deletion would cause."""
         deletion, group = self.entries.preview(resource), self._group_of(resource)
         changes = self._revocations(resource)
         if group and deletion and deletion.action is Action.RETAIN:
@@ -44,7 +55,11 @@ class GroupDeletion:
         return [*changes, *([Change(deletion.description)] if deletion else [])]
 
     def finalize(self, resource: Resource) -> None:
-        """Revoke first, because the group may stay or may have to wait for its turn."""
+        """Remove the members that have to leave, then apply the deletionPolicy to the group.
+
+        The removals come first because the group may be retained, or its deletion may be delayed by
+        the rate limit for deletions.
+        """
         if (group := self._group_of(resource)) and self._revocations(resource):
             self.members.apply(resource, group)
         retain = self.entries.retains(resource)
@@ -65,7 +80,11 @@ class GroupDeletion:
         self.entries.release(resource)
 
     def warn_of_remaining_access(self, resource: Resource) -> None:
-        """Warn if members stay without a written Retain, or no longer follow includeGroups."""
+        """Send a Warning event that the group stays in lldap with its members.
+
+        The event is sent if the spec sets no deletionPolicy, so that retaining may be a surprise.
+        It is also sent if the spec has includeGroups, which the operator no longer applies.
+        """
         group, included = self._group_of(resource), included_groups(resource)
         members = self.directory.mirror.members(group.id) if group else ()
         if group is None or not members or (resource.spec.get("deletionPolicy") and not included):
@@ -81,9 +100,10 @@ class GroupDeletion:
         )
 
     def _report_built_in(self, resource: Resource, group: Entry, why: str) -> None:
-        """Send an event that a built-in group stays, without counting it as left in lldap.
+        """Send a Warning event that the built-in group is not deleted with this LldapGroup.
 
-        The object never had the group, so nothing needs cleaning up and no alert should fire.
+        The metric of entries left in lldap is not increased. The object never owned the group, so
+        nothing needs cleaning up and no alert should fire.
         """
         if self.entries.refetch_and_check_finalizer(resource):
             note = f"{describe_entry(group)} stays in lldap: {why}"

@@ -1,4 +1,4 @@
-"""Names the members that no object asks for, and takes them out a minute later."""
+"""Finds a group's undeclared members, which no object asks for, and removes them a minute later."""
 
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field
@@ -20,16 +20,23 @@ from controller.reconcilers.membership.writer import MembershipWriter
 from controller.watching.queues import Queues
 from lldap import Group, NotFound
 
-PATIENCE_SECONDS = 60.0  # Memberships and users may be applied after their group.
+# An undeclared member is removed only after this delay, because the LldapUser or LldapMembership
+# that declares the member may be applied shortly after the LldapGroup.
+PATIENCE_SECONDS = 60.0
 
 
 @dataclass(frozen=True, kw_only=True)
 class ExactMembers:
-    """Applies exactMembers, and allowedNamespaces of a built-in group to accounts without object.
+    """Removes the undeclared members of a group with exactMembers, after a one-minute delay.
 
-    It is thread-safe, with one thread for each group. The caches only nominate members. Before
-    anybody is taken out, the API server is asked for the memberships, and lldap whether the group
-    is still the object's and the account still in it. If either does not answer, everybody stays.
+    In a built-in group, it also removes accounts without an LldapUser that were added from a
+    namespace which the group no longer allows.
+
+    The caches only provide candidates. Before a removal, the LldapMemberships are listed from the
+    API server. lldap is also read, to check that the object still owns the group and that the
+    account is still a member. If one of these requests fails, the member stays.
+
+    Different groups may be handled concurrently, but each group by only one thread at a time.
     """
 
     kube: Kube
@@ -37,11 +44,15 @@ class ExactMembers:
     members: MembershipWriter
     queues: Queues
     clock: Clock
-    # By the uid of the object: its generation, and since when each stranger was seen.
+    # This maps an LldapGroup's uid to its metadata.generation, and to the monotonic time at which
+    # each undeclared member was first seen in that generation.
     _seen: dict[str, tuple[int, dict[str, float]]] = field(default_factory=dict)
 
     def enforce(self, view: CacheView, resource: Resource, group: Group) -> Collection[str]:
-        """Take out who has been a stranger for a minute; returns those who are next."""
+        """Remove the members that have been undeclared for at least a minute.
+
+        Return the ids of the undeclared members whose minute is not over yet.
+        """
         if resource.recorded.get("observedGeneration") != resource.generation:
             self.reread_if_exact(view, resource, group)
         undeclared_members = self.undeclared_members(view, resource, group)
@@ -69,7 +80,11 @@ class ExactMembers:
         return waiting
 
     def undeclared_members(self, view: CacheView, resource: Resource, group: Group) -> list[str]:
-        """Return who is to be taken out. If the caches know of any, the API server is asked."""
+        """Return the sorted ids of the members that no object declares and that must be removed.
+
+        If the caches show such members, the LldapMemberships are also listed from the API server,
+        in case a new object declares one of these members.
+        """
         if not (is_exact(resource) or is_built_in(group.display_name)):
             return []
         users = filter(None, map(view.mirror.user, view.mirror.members(group.id)))
@@ -82,16 +97,23 @@ class ExactMembers:
         return sorted(nominated and nominated.difference(self._exempted(view, resource, group)))
 
     def reread_if_exact(self, view: CacheView, resource: Resource, group: Group) -> None:
-        """Read the members from lldap, because the cache may be a whole resync behind."""
+        """Read the group's members from lldap if the LldapGroup sets exactMembers.
+
+        The lldap cache may not show members that were added since the last resync.
+        """
         if is_exact(resource):
             self._reread(view, resource, group)
 
     def forget(self, uid: str) -> None:
-        """Drop what is kept for an object that is gone, or has no strangers."""
+        """Forget since when the members of the LldapGroup with this uid have been undeclared."""
         self._seen.pop(uid, None)
 
     def _exempted(self, view: CacheView, resource: Resource, group: Group) -> Iterator[str]:
-        """Yield the users of memberships next to the group, which the cache may still lack."""
+        """Yield the users that an explicit LldapMembership protects from removal.
+
+        The objects in the LldapGroup's namespace are listed from the API server, because the
+        informer cache may not have the newest of them yet.
+        """
         for each in map(Resource, self.kube.objects(LLDAP_MEMBERSHIP.kind, resource.namespace)):
             counts = not (is_generated(each) or has_expired(each, view.now))
             is_ours = instance_of(each.raw) == view.settings.instance
@@ -99,7 +121,10 @@ class ExactMembers:
                 yield user_id_of(each)
 
     def _is_unchanged(self, resource: Resource, group: Group) -> bool:
-        """Tell whether lldap has the group as the cache does, with the same owner attribute."""
+        """Return whether the group in lldap still equals the cached `group`, ignoring members.
+
+        The comparison includes the owner attribute, so it detects a change of owner.
+        """
         self.directory.gate.check((resource.kind, resource.key))
         try:
             return self.directory.client.group_without_members(group.id) == group
@@ -107,12 +132,18 @@ class ExactMembers:
             return False
 
     def _reread(self, view: CacheView, resource: Resource, group: Group) -> None:
-        """Read the group and its members; raise StaleObject if it is not the object's any more."""
-        is_preview = is_suspended(resource)  # It may show a group that the object would adopt.
+        """Read the group and its members from lldap into the lldap cache.
+
+        Raise StaleObject if the group is gone, or if the LldapGroup no longer owns it.
+        """
+        # A dry run skips the ownership check, because it may preview a group before its adoption.
+        is_preview = is_suspended(resource)
         self.directory.gate.check((resource.kind, resource.key))
         with self.directory.locks.hold([group_lock(group.id)]):
             now = self.directory.read_group(group.id)
         if now is None or not (is_preview or view.is_subject(view.of(resource).owner(now))):
             raise StaleObject
         if not all(map(view.mirror.user, view.mirror.members(group.id))):
-            self.directory.refresh()  # a member is an account that is new
+            # The group has a member whose account is not in the lldap cache yet. Reload the cache,
+            # because that member would otherwise be skipped.
+            self.directory.refresh()

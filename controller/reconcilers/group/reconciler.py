@@ -1,4 +1,4 @@
-"""LldapGroup: a group of lldap, its name, its attributes, and what it says of its members."""
+"""Reconciles an ordinary LldapGroup with the name, attributes and members of its lldap group."""
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
@@ -56,11 +56,18 @@ class GroupReconciler:
 
     @cached_property
     def steps(self) -> list[Step[GroupContext]]:
-        """Return the steps of a reconcile. Members come afterwards, under their own locks."""
+        """The reconcile steps that update the group's name and attributes.
+
+        Members are changed after these steps, because that needs the lock of each account.
+        """
         return [self.fields.step(self._raise_if_rename_conflicts, self.explain_refusal)]
 
     def converge(self, resource: Resource, _client: object) -> Outcome:
-        """Change the group to match the spec. Members are removed whatever else fails."""
+        """Create or update the group in lldap, then add and remove its members.
+
+        The members are updated even if the first part fails, so that an error such as an invalid
+        attribute does not delay a member's removal.
+        """
         self._warn_of_name(resource)
         failures, note = Failures(), ""
         former = set(map(name_of, self.ownership.entries(resource)))
@@ -82,15 +89,17 @@ class GroupReconciler:
 
     def plan(self, resource: Resource, _client: object) -> list[str]:
         """Describe what a reconcile would change, for a dry run."""
-        # A member that the recycle bin gives back may be an included one too.
+        # Remove duplicate lines. The same member can be added both by a restore from the recycle
+        # bin and by includeGroups.
         return list(dict.fromkeys(describe_changes(self.changes(resource))))
 
     def changes(self, resource: Resource) -> list[Change]:
-        """Return what a reconcile would change."""
+        """Return the changes that a reconcile would make to the group and its members."""
         ctx = self._begin(resource)
         changes = self.entries.changes(ctx, self)
         assert isinstance(ctx.live, Group)
-        # The members change after a renaming, or a return from the recycle bin.
+        # Plan the members under the name in the spec. A real reconcile renames the group, or
+        # restores it from the recycle bin, before it changes the members.
         group = replace(ctx.live, display_name=ctx.spec.display_name)
         return [*changes, *self.members.changes(resource, group)]
 
@@ -125,17 +134,17 @@ class GroupReconciler:
     # --- the group -------------------------------------------------------------------------
 
     def as_created(self, ctx: GroupContext) -> Group:
-        """Return the group that `create` would make."""
+        """Return the group as `create` would make it, with a placeholder id, for a dry run."""
         return Group(0, ctx.spec.display_name, "", "", ctx.desired.values)
 
     def create(self, ctx: GroupContext, attributes: Mapping[str, tuple[str, ...]]) -> Group:
-        """Create the group in lldap, and put it into the cache."""
+        """Create the group in lldap, and add it to the lldap cache."""
         group = self.directory.client.create_group_with_details(ctx.spec.display_name, attributes)
         self.directory.mirror.put_group(group.with_members(()))
         return group
 
     def explain_refusal(self, ctx: GroupContext, error: LldapError) -> None:
-        """Raise Conflict if the database takes the name for that of another group."""
+        """Raise Conflict if lldap's database rejected the group's name as a duplicate."""
         if isinstance(error, UniqueViolation):
             raise fail(
                 Reason.CONFLICT,
@@ -144,7 +153,7 @@ class GroupReconciler:
             ) from error
 
     def check_before_write(self, ctx: GroupContext) -> None:
-        """Do nothing, since planning a rename has already looked for a group of that name."""
+        """Do nothing, because name conflicts were already checked when the rename was planned."""
 
     def _warn_of_name(self, resource: Resource) -> None:
         is_new = resource.recorded.get("observedGeneration") != resource.generation
@@ -153,7 +162,11 @@ class GroupReconciler:
             self.telemetry.events.warning(resource, EventReason.NAME_NOT_SEARCHABLE, note)
 
     def _raise_if_rename_conflicts(self, ctx: GroupContext) -> None:
-        """A rename onto a claimed or existing name is a conflict, never an adoption."""
+        """Raise ReasonedError if the group cannot be renamed to spec.displayName.
+
+        The new name must not belong to another group or be reserved by another LldapGroup. An
+        LldapGroup that already owns a group never adopts the group that has the new name.
+        """
         name = ctx.entry.display_name
         if ctx.lldap_name == name_of(ctx.entry):
             return
