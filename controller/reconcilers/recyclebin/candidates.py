@@ -1,4 +1,7 @@
-"""Finds the objects that may restore an entry of the recycle bin, and so hold it up."""
+"""Finds the LldapUsers and LldapGroups that may restore an account or group in the recycle bin.
+
+While such an object exists, the entry's lock-out does not begin and the entry is not deleted.
+"""
 
 from dataclasses import dataclass
 from functools import partial
@@ -22,7 +25,7 @@ from lldap import Group
 
 @dataclass(frozen=True, kw_only=True)
 class RestoreCandidates:
-    """Looks for such objects in the caches, and on the API server. It is thread-safe."""
+    """Finds objects that may restore an entry from the recycle bin. It is thread-safe."""
 
     settings: Settings
     cache: Cache
@@ -30,9 +33,15 @@ class RestoreCandidates:
     live_successors: LiveSuccessors
 
     def has_cached(self, entry: Entry, state: RecycleState, *, for_deletion: bool) -> bool:
-        """Tell whether an object exists that may restore the entry, even a paused one."""
+        """Return whether the informer cache has an object that may restore the entry.
+
+        A paused object counts too. Set `for_deletion` if the entry is about to be deleted rather
+        than locked out. An LldapUser with a different e-mail address then also counts.
+        """
         found = self.cache.by_lldap_name(kind_of(entry), lldap_name_in_bin(entry, state))
-        if isinstance(entry, Group):  # After a restore of lldap, its object may have another name.
+        if isinstance(entry, Group):
+            # Also match by status.uuid. After lldap's database is restored from a backup, the group
+            # may have an older name than the displayName of its LldapGroup.
             groups = self.cache.all(LLDAP_GROUP)
             found += (each for each in groups if each.recorded.get("uuid") == entry.uuid)
         return any(
@@ -44,7 +53,11 @@ class RestoreCandidates:
     def _is_no_candidate(
         self, entry: Entry, state: RecycleState, resource: Resource, *, for_deletion: bool
     ) -> bool:
-        """An object with another address holds back the deletion, but not the lock-out."""
+        """Return whether the object must be ignored when looking for one that restores the entry.
+
+        An LldapUser with the same username but another e-mail address may be for a different
+        person. Such an object delays the account's final deletion, but not its lock-out.
+        """
         ownership = self.ownership
         if not ownership.may_restore(resource, entry, state):
             return True
@@ -52,7 +65,10 @@ class RestoreCandidates:
         return not (for_deletion or is_own) and is_other_person(resource, entry)
 
     def has_live(self, entry: Entry, state: RecycleState, overdue_seconds: float) -> bool:
-        """Ask the API server the same, because the informers may lag."""
+        """Return whether the API server has an object that may restore the entry.
+
+        This finds objects that were applied so recently that the informer cache lacks them.
+        """
         kind, lldap_name, namespace = (
             kind_of(entry),
             lldap_name_in_bin(entry, state),
@@ -67,7 +83,9 @@ class RestoreCandidates:
                 )
             )
         except StatusError as error:
-            # A RoleBinding goes with its namespace. That must not keep a login open.
+            # Deleting a namespace also deletes the operator's RoleBinding there. The resulting
+            # Forbidden error must not prevent the lock-out. It only blocks the final deletion, and
+            # only while the operator is configured to watch that namespace.
             must_know = state.is_locked_out and self.settings.watches(namespace)
             if error.kind is not StatusKind.FORBIDDEN or must_know:
                 raise

@@ -5,47 +5,56 @@ from dataclasses import dataclass
 
 
 class Action(enum.Enum):
-    """The next step for an entry."""
+    """The next step for an account or group in the recycle bin."""
 
-    WAIT = enum.auto()  # Nothing is due.
-    WAIT_FOR_CANDIDATE = enum.auto()  # An object has come that may restore the entry.
-    RECORD = enum.auto()  # Write the state into lldap again.
-    HOLD = enum.auto()  # Lengthen the delay until somebody confirms the deletion.
-    CONFIRM = enum.auto()  # End the hold, because the account has expired.
-    LOCK_OUT = enum.auto()  # Disable the account.
-    EMPTY = enum.auto()  # Rename the group and remove its members.
-    CLEAN_UP = enum.auto()  # Delete the generated Secret, and attributes that waited for the entry.
-    POSTPONE = enum.auto()  # Give the entry a new period.
+    WAIT = enum.auto()
+    """Wait until the entry's lock-out or final deletion is due."""
+    WAIT_FOR_CANDIDATE = enum.auto()
+    """Wait, because an LldapUser or LldapGroup exists that may restore the entry."""
+    RECORD = enum.auto()
+    """Write the entry's state to lldap again, because it is missing or names another cluster."""
+    HOLD = enum.auto()
+    """Put the lock-out and the final deletion on hold until an admin confirms the deletion."""
+    CONFIRM = enum.auto()
+    """Release a held deletion, because spec.expiresAt has passed or the lock-out has begun."""
+    LOCK_OUT = enum.auto()
+    """Disable the account and remove it from its groups."""
+    EMPTY = enum.auto()
+    """Rename the group and remove its members."""
+    CLEAN_UP = enum.auto()
+    """Delete the generated Secret, and schema attributes whose deletion waited for this entry."""
+    POSTPONE = enum.auto()
+    """Keep the entry in the recycle bin for another full period instead of deleting it now."""
     DELETE = enum.auto()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class BinFacts:
-    """Holds all that the decision knows about an entry."""
+    """The facts about one entry in the recycle bin from which `decide_bin` picks an action."""
 
     is_group: bool = False
     is_recorded: bool = True
-    """lldap has the entry's state, under this cluster's id."""
+    """Whether lldap has the entry's recycle-bin attribute, with an owner in this cluster."""
     is_past_delay: bool = False
-    """The lock-out has begun."""
+    """Whether the deletion delay is over and the operator has begun to end the entry's access."""
     seconds_left: float = 0.0
-    """Until the lock-out, or after that until the deletion."""
+    """The seconds until the lock-out or, once the lock-out has begun, until the final deletion."""
     is_held: bool = False
     needs_confirmation: bool = False
-    """It is part of a mass deletion, or the last admin."""
+    """Whether the deletion must be held, because it is one of many or affects the last admin."""
     gives_access: bool = True
     has_leftovers: bool = False
     has_candidate: bool = False
     why_postponed: str = ""
-    """Why the entry is not deleted at the end of its period, if there is a reason."""
+    """The explanation why an entry that is due must not be deleted yet, or "" if there is none."""
 
 
 def decide_bin(facts: BinFacts) -> Action:
-    """Return the action of the first rule that applies."""
+    """Return the next action for an entry in the recycle bin. The first matching rule wins."""
     end_access = Action.EMPTY if facts.is_group else Action.LOCK_OUT
     settings = (
         (not facts.is_recorded, Action.RECORD),
-        # A lock-out that has begun waits for no object.
+        # Finish a lock-out that has begun, even if an object now exists that may restore the entry.
         (facts.is_past_delay and facts.gives_access, end_access),
         (facts.is_past_delay and facts.has_leftovers, Action.CLEAN_UP),
         (facts.needs_confirmation and not facts.is_held, Action.HOLD),

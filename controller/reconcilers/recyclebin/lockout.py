@@ -1,4 +1,7 @@
-"""Ends the access that an entry in the recycle bin gives, and frees what it holds up."""
+"""Ends the access of an account or group in the recycle bin once its deletion delay is over.
+
+This also frees the account's e-mail address or the group's name for other objects.
+"""
 
 import secrets
 from collections.abc import Callable
@@ -36,7 +39,10 @@ from lldap.names import group_key
 
 @dataclass(frozen=True, kw_only=True)
 class BinLockOut:
-    """Disables accounts, and renames and empties groups. One thread at a time works on an entry."""
+    """Disables the accounts in the recycle bin, and renames and empties the groups in it.
+
+    Only one thread at a time may work on the same account or group.
+    """
 
     bin: RecycleBin
     directory: LiveDirectory
@@ -47,11 +53,12 @@ class BinLockOut:
     events: EventRecorder
 
     def is_complete(self, entry: Entry, state: RecycleState) -> bool:
-        """Tell from the cache whether the entry gives no access."""
+        """Return whether the lldap cache shows that the entry's lock-out is finished."""
         mirror = self.directory.mirror
         if isinstance(entry, Group):
             return state.is_emptied and _is_renamed(entry) and not mirror.has_members(entry.id)
-        # Before 0.6.3 lldap does not show a new password, so each resync replaces it.
+        # lldap before 0.6.3 does not report when a password was changed, so a newly set password
+        # would go unnoticed. On those versions, the lock-out is repeated after each resync.
         is_recent = self.logins.observer.is_locked_since_resync(entry)
         is_seen = is_recent or entry.password_modified_date is not None
         return state.is_locked_out and is_seen and self._is_disabled(entry)
@@ -59,9 +66,9 @@ class BinLockOut:
     # --- accounts --------------------------------------------------------------------------
 
     def disable(self, user: User, state: RecycleState) -> bool:
-        """Disable the account as spec.disabled does, and tell whether lldap has confirmed it.
+        """Disable the account as spec.disabled does, and return whether lldap shows it as disabled.
 
-        The caller holds the account's lock.
+        The caller must hold the account's lock.
         """
         is_precaution = state.is_locked_out and self._is_disabled(user)
         if not state.is_locked_out:
@@ -101,13 +108,18 @@ class BinLockOut:
     # --- groups ----------------------------------------------------------------------------
 
     def rename(self, group: Group, state: RecycleState) -> None:
-        """Remember the group's members and free its name. The caller holds the group's lock."""
+        """Rename the group to free its name, and store the members that a restore must add back.
+
+        The caller must hold the group's lock.
+        """
         if state.is_emptied and _is_renamed(group):
             return
         mirror, was_locked_out = self.directory.mirror, state.is_locked_out
         if not state.is_emptied:
             if not all(map(mirror.user, mirror.members(group.id))):
-                self.directory.refresh()  # A member is an account that is new.
+                # The group has a member whose account is not in the lldap cache yet. Reload the
+                # cache, so that this member is also stored for a restore.
+                self.directory.refresh()
             members = frozenset(members_to_remember(self.cache_view(), group))
             state = replace(state, is_locked_out=True, is_emptied=True, memberships=members)
         if was_locked_out and _is_renamed(group):
@@ -116,7 +128,8 @@ class BinLockOut:
         name = RENAMED_PREFIX + group.uuid
         try:
             self._write_remembered(group, state, name)
-        except UniqueViolation:  # Anybody can take a name that is foreseen.
+        except UniqueViolation:
+            # The name with the uuid is predictable, and another group has it. Use a random name.
             name = RENAMED_PREFIX + secrets.token_hex(16)
             self._write_remembered(group, state, name)
         if was_locked_out:
@@ -131,9 +144,10 @@ class BinLockOut:
             self._report(group, state, EventReason.UPDATED, what)
 
     def empty(self, group: Group, state: RecycleState) -> None:
-        """Remove the members of a renamed group.
+        """Remove all members from a group in the recycle bin, after `rename` has stored them.
 
-        The caller holds no lock, because an account's lock is taken before that of its group.
+        The caller must not hold the group's lock. This method locks each member's account, and an
+        account must be locked before a group to avoid deadlocks.
         """
         view, failures = self.cache_view(), Failures()
         retained = {each.uuid for each in state.memberships if each.is_retained}
@@ -152,7 +166,11 @@ class BinLockOut:
     def _erase_grants(
         self, view: CacheView, user_id: str, group: Group, retained: set[str]
     ) -> None:
-        """A retained member's reason stays, and is written again if somebody has erased it."""
+        """Erase the account's grants for the emptied group, unless its uuid is in `retained`.
+
+        A member that a deleted object left in the group needs its grant to be restored later. That
+        grant is kept, and is written back to lldap if the attribute was removed there.
+        """
         user = view.mirror.user(user_id)
         if user is None:
             return
@@ -163,7 +181,11 @@ class BinLockOut:
             self.members.erase_grants(view, user, ended)
 
     def _enqueue_dependents(self, view: CacheView, name: str) -> None:
-        """Queue the objects that name the group, and the users whose status counts on it."""
+        """Enqueue the objects that refer to the emptied group by its former name.
+
+        These are its LldapMemberships with their LldapUsers, the LldapGroups that include it, and
+        the LldapGroups that want its name.
+        """
         cache = view.cache
         memberships = cache.memberships_of_group(name)
         user_ids = dict.fromkeys(map(user_id_of, memberships))
@@ -172,15 +194,20 @@ class BinLockOut:
         for each in (*cache.groups_above([name]), *users, *memberships, *waiting):
             self.queues.add(each.kind, each.key, PRIORITY_CHANGED, overtake=False)
 
-    # --- both ------------------------------------------------------------------------------
+    # --- helpers for accounts and groups ---------------------------------------------------
 
     def _remove_member_locked(self, user_id: str, group_id: int) -> None:
-        with suppress(NotFound):  # Somebody was faster.
+        # NotFound means that the account is already out of the group.
+        with suppress(NotFound):
             self.directory.client.remove_user_from_group(user_id, group_id)
         self.directory.mirror.remove_edge(user_id, group_id)
 
     def _write_remembered(self, entry: Entry, state: RecycleState, name: str = "") -> None:
-        """Record the state, and name the memberships that did not fit before they end."""
+        """Write the entry's recycle-bin state to lldap, with the memberships to restore later.
+
+        The attribute has a size limit. A Warning event names the memberships that did not fit,
+        because a restore cannot bring them back.
+        """
         stored = recycle_state(self.bin.write(entry, state, name))
         lost = {each.uuid for each in state.memberships - (stored or state).memberships}
         if not lost:

@@ -1,7 +1,9 @@
-"""Tells whether an object was deleted together with many others, as by a mistaken prune.
+"""Detects that many objects were deleted together, for example by a mistaken GitOps prune.
 
-It reads only what lldap records, so a restart or a new cluster changes no answer. An entry stops
-counting when another object takes it, because that removes its record.
+Deletions count as together if they lie within one time window, which by default is as long as the
+deletion delay. The deletion times are stored on the accounts and groups in lldap, so the result is
+the same after a restart or in a rebuilt cluster. An account or group stops counting when another
+object takes it over, because that erases its deletion time.
 """
 
 import datetime
@@ -17,19 +19,25 @@ from controller.ownership.recyclestate import RecycleState, recycle_state
 def deleted_near(
     settings: Settings, entries: Iterable[Entry], moment: datetime.datetime
 ) -> Iterable[tuple[datetime.datetime, Entry]]:
-    """Yield the entries whose objects were deleted less than one delay before or after the moment.
+    """Yield the deletion time and entry for each object that was deleted close to `moment`.
 
-    Retained entries count too. Otherwise a pruned folder of retained people would cost the one or
-    two others in it their passwords.
+    Close means less than one mass-deletion window before or after. Retained accounts and groups
+    count too. Otherwise pruning a folder in which most users have deletionPolicy Retain would stay
+    below the threshold, and the few other users would lose their passwords.
     """
     times = ((_deleted_at(settings, each), each) for each in entries)
     return ((at, each) for at, each in times if at and abs(at - moment) < _delay(settings))
 
 
 def is_among_many(settings: Settings, entries: Iterable[Entry], moment: datetime.datetime) -> bool:
-    """Tell whether one delay holds the moment, and as many deletions as the threshold."""
+    """Return whether the deletion at `moment` is part of a mass deletion.
+
+    That is the case if one time window contains both `moment` and at least as many deletions as
+    LLDAP_MASS_DELETION_THRESHOLD.
+    """
     threshold = settings.mass_deletion_threshold
-    # Twice the threshold is enough: half of that many lie on one side of the moment.
+    # Stop after twice the threshold. At least half of those deletions lie on the same side of
+    # `moment`, so they already reach the threshold within one window.
     times = sorted(at for at, _ in islice(deleted_near(settings, entries, moment), 2 * threshold))
     return any(
         max(last, moment) - min(first, moment) < _delay(settings)
@@ -40,9 +48,10 @@ def is_among_many(settings: Settings, entries: Iterable[Entry], moment: datetime
 def is_kept_by_hold(
     settings: Settings, state: RecycleState, others: Iterable[RecycleState]
 ) -> bool:
-    """Tell whether the entry was deleted with one that is held, and no admin has confirmed it.
+    """Return whether the entry's deletion is unconfirmed and close in time to a held deletion.
 
-    An account that expires during its hold is recorded as confirmed, although nobody decided that.
+    An account that reaches spec.expiresAt while its deletion is held is stored as confirmed. It
+    still counts as unconfirmed here, because no admin made that decision.
     """
     return (not state.is_confirmed or state.had_expired) and any(
         each.held and abs(each.deleted_at - state.deleted_at) < _delay(settings) for each in others

@@ -1,7 +1,10 @@
-"""Says which memberships an entry in the recycle bin remembers, and which of them come back.
+"""Decides which memberships are stored at an entry's lock-out, and which a restore adds back.
 
-An account and its group may both be in the bin. Each then remembers the other, whichever is locked
-out first, and the one that is restored last gives the membership back. Nothing here does I/O.
+Only memberships that no manifest would bring back are stored, such as those from lldap's web UI.
+
+An account and its group may both be in the recycle bin. The membership is then stored on both,
+regardless of which is locked out first. It is added back when the second of the two is restored.
+This module does no I/O.
 """
 
 from collections.abc import Iterator
@@ -20,14 +23,18 @@ Pair = tuple[User, Group]
 
 
 class Returning(NamedTuple):
-    """Holds the remembered memberships that a restore gives back, and those that it does not."""
+    """The stored memberships that a restore adds again (`back`) or cannot add again (`lost`)."""
 
     back: list[Pair]
     lost: list[Pair]
 
 
 def groups_to_remember(view: CacheView, user: User) -> Iterator[Remembered]:
-    """Yield the account's groups that no manifest would bring back."""
+    """Yield the groups to store when the account is locked out, so that a restore can add them.
+
+    These are the account's groups that no manifest would bring back, and the groups in the recycle
+    bin that have stored this account as a member.
+    """
     for group in view.groups(view.mirror.groups_of(user.id)):
         if (is_retained := _is_retained(view, user, group)) is not None:
             yield Remembered(group.uuid, group.id, is_retained)
@@ -37,7 +44,11 @@ def groups_to_remember(view: CacheView, user: User) -> Iterator[Remembered]:
 
 
 def members_to_remember(view: CacheView, group: Group) -> Iterator[Remembered]:
-    """Yield the group's members that no manifest would bring back."""
+    """Yield the members to store before the group is emptied, so that a restore can add them.
+
+    These are the members that no manifest would bring back, and the accounts in the recycle bin
+    that have stored this group as one of theirs.
+    """
     for user in filter(None, map(view.mirror.user, view.mirror.members(group.id))):
         if (is_retained := _is_retained(view, user, group)) is not None:
             yield Remembered(user.uuid, is_retained=is_retained)
@@ -47,16 +58,23 @@ def members_to_remember(view: CacheView, group: Group) -> Iterator[Remembered]:
 
 
 def plan_return(view: CacheView, entry: Entry, state: RecycleState) -> Returning:
-    """Sort the remembered memberships. `view` is for the object that restores the entry."""
+    """Decide which of the entry's stored memberships a restore adds back, and which are lost.
+
+    `view` must be the view for the LldapUser or LldapGroup that restores the entry.
+    """
     found = Returning([], [])
     for user, group, is_retained in _remembered_pairs(view, entry, state):
         account, owner = view.account(user), view.owner(group)
         grants = account.record.grants_for(group)
         if is_retained and not any(not owner or allows(owner, r.namespace) for r in grants):
-            continue  # It has ended meanwhile, as it would have without the deletion.
+            # The grant of this retained member is gone, or the group no longer allows its
+            # namespace. The membership would have ended even without the deletion.
+            continue
         is_paused = account.owner is not None and account.active_owner is None
         if is_retained and is_paused and all(each.source is Source.GROUPS for each in grants):
-            continue  # Its spec.groups decides when the pause ends.
+            # The member's LldapUser is paused or in dry-run. Once it is active again, its
+            # spec.groups decides whether the account rejoins the group.
+            continue
         gives_privileges = isinstance(entry, User) and is_reserved(group.display_name)
         is_lost = account.disabled or gives_privileges or (owner is not None and is_exact(owner))
         (found.lost if is_lost else found.back).append((user, group))
@@ -66,11 +84,15 @@ def plan_return(view: CacheView, entry: Entry, state: RecycleState) -> Returning
 def _remembered_pairs(
     view: CacheView, entry: Entry, state: RecycleState
 ) -> Iterator[tuple[User, Group, bool]]:
-    """Yield those whose other end exists, and is not locked out in the bin itself."""
+    """Yield the account, the group and `is_retained` for each membership stored on the entry.
+
+    A membership is skipped if its other side (the group or the account) no longer exists, or is
+    itself locked out in the recycle bin.
+    """
     if isinstance(entry, User):
         for each in sorted(state.memberships, key=lambda each: each.group_id):
             group = view.mirror.group(each.group_id)
-            # lldap may have given the number to another group.
+            # Compare the uuid too, because lldap may have reused the id for another group.
             if group is not None and group.uuid == each.uuid and not _is_emptied(group):
                 yield entry, group, each.is_retained
     elif noted := {each.uuid: each for each in state.memberships}:
@@ -90,14 +112,21 @@ def _noted_in(entry: Entry, other: Entry) -> Remembered | None:
 
 
 def _is_retained(view: CacheView, user: User, group: Group) -> bool | None:
-    """Tell a retained member from one that was added by hand. None means that a manifest asks."""
+    """Return whether a deleted object left this member in the group.
+
+    False means that the member has no grant, as when it was added in lldap's web UI. None means
+    that manifests decide this membership, so the recycle bin need not store it.
+    """
     account = view.account(user)
     if not account.record.grants_for(group):
         return False
-    # The names in spec.groups of an account in the bin come back with its manifest.
+    # LEFT_BEHIND does not count for an account in the recycle bin, because the LldapUser that
+    # restores the account brings back the groups in its spec.groups.
     causes = {Cause.RETAINED} if recycle_state(user) else {Cause.RETAINED, Cause.LEFT_BEHIND}
     owner = account.owner
     if owner is not None and owner.deleting and says_retain(owner):
-        causes.add(Cause.GROUPS)  # The account is about to be left behind.
+        # The LldapUser is being deleted with Retain, so its spec.groups will not add the account
+        # again. Treat those memberships as retained already.
+        causes.add(Cause.GROUPS)
     evaluations = decide_one(view, account, group).evaluations
     return True if any(each.cause in causes for each in evaluations) else None

@@ -1,7 +1,8 @@
-"""The recycle bin, which keeps users and groups for a while after their objects were deleted.
+"""Moves accounts and groups into the recycle bin, and reads and writes their state there.
 
-Its state is in lldap (see `controller.ownership.recyclestate`). `sweeper` acts when an entry's
-time has come, `lockout` ends its access, and `restorer` takes it out.
+The state is an attribute of each entry in lldap (see `controller.ownership.recyclestate`).
+`sweeper.py` starts the lock-out and the final deletion when they are due, and `restorer.py`
+restores an entry.
 """
 
 import datetime
@@ -53,12 +54,15 @@ class _Seen(NamedTuple):
     uuid: str
     state: RecycleState
     was_overdue: bool
-    """Its time was over already when this process first saw it."""
+    """Whether the entry's final deletion was already due when this process first saw that date."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class RecycleBin:
-    """Puts entries into the recycle bin and finds them. Whoever writes holds the entry's lock."""
+    """Puts accounts and groups into the recycle bin, lists them, and updates their state.
+
+    To call a method that writes to lldap, hold the lock of that account or group.
+    """
 
     settings: Settings
     directory: LiveDirectory
@@ -66,8 +70,9 @@ class RecycleBin:
     rate_limiter: DeletionRateLimiter
     queues: Queues
     events: EventRecorder
-    # People can remove attributes from their own account, and an older database lacks them. So the
-    # state of each entry is kept here too, by kind and id.
+    # This is an in-memory copy of each entry's state, keyed by kind and id. It is used to repair
+    # the attribute in lldap, which people can remove from their own account, and which is also
+    # missing after an older database is restored.
     _seen: dict[tuple[str, str], _Seen] = field(default_factory=dict)
 
     def put(
@@ -78,7 +83,7 @@ class RecycleBin:
         successor: str,
         managed: frozenset[str],
     ) -> None:
-        """Move the entry of a deleted object into the bin."""
+        """Move the account or group of a deleted object into the recycle bin, and send an event."""
         settings, now, expiry = self.settings, self.clock.now(), expiry_of(resource)
         lock_out_at = _after(now, settings.deletion_delay_seconds)
         state = RecycleState(
@@ -107,13 +112,16 @@ class RecycleBin:
         )
 
     def describe_loss(self, entry: Entry, when: str) -> str:
-        """Say what the entry's deletion destroys, as the cache shows the entry now."""
+        """Return a phrase for messages that says what the account or group will lose, and when."""
         if isinstance(entry, User):
             return describe_loss(self.directory.latest(entry), 0, when)
         return describe_loss(entry, len(self.directory.mirror.members(entry.id)), when)
 
     def entries(self) -> list[Entry]:
-        """List what the cache shows in this operator's bin, and what has to be put back there."""
+        """Return the accounts and groups in this operator's recycle bin, from the lldap cache.
+
+        This includes entries that have lost their recycle-bin attribute and need it written again.
+        """
         mirror = self.directory.mirror
         schema = mirror.schema()
         users = mirror.users() if RECYCLE_BIN_ATTRIBUTE in schema.user else ()
@@ -128,11 +136,14 @@ class RecycleBin:
         return found
 
     def enqueue(self, entry: Entry, priority: int = PRIORITY_CHANGED) -> None:
-        """Have a worker look at an entry in the bin."""
+        """Add an entry in the recycle bin to the work queue, so that the sweeper reconciles it."""
         self.queues.add(kind_of(entry).kind, bin_key(entry), priority, overtake=False)
 
     def state_of(self, entry: Entry) -> RecycleState | None:
-        """Return what lldap records, or else what it recorded before."""
+        """Return the entry's state, or None if the entry is not in this operator's recycle bin.
+
+        If the attribute is missing in lldap, fall back to the last state that this process saw.
+        """
         if (state := recycle_state(entry)) is None:
             return self._remembered(entry)
         if not state.is_of(self.settings):
@@ -145,7 +156,10 @@ class RecycleBin:
         if seen is None or seen.uuid != entry.uuid:
             return None
         if owner_attr is None:
-            # Only an admin, or the command release, removes the owner of a locked-out entry.
+            # The owner attribute is gone. A person who can still log in may have removed it from
+            # their own account, so that account stays in the recycle bin unless it was retained.
+            # A group or locked-out account leaves the recycle bin, because only an admin or the
+            # `release` command can have removed its owner attribute.
             is_open = isinstance(entry, User) and not is_password_revoked(entry)
             return seen.state if is_open and not is_retained(entry) else None
         return seen.state if owner_attr == seen.state.owner_attr else None
@@ -157,20 +171,26 @@ class RecycleBin:
         self._seen[_key(entry)] = _Seen(entry.uuid, state, is_overdue)
 
     def states(self) -> list[RecycleState]:
-        """List the last seen state of each entry. That is far cheaper than `entries`."""
+        """Return the last seen state of each entry, without scanning the whole lldap cache."""
         return [each.state for each in list(self._seen.values())]
 
     def holds(self, entry: Entry) -> bool:
-        """Tell whether the entry was seen in the bin, and no restore has begun since."""
+        """Return whether the entry was seen in the recycle bin and no restore has begun since."""
         return _key(entry) in self._seen
 
     def was_overdue(self, entry: Entry) -> bool:
-        """Tell whether this process has only ever seen the entry after its time was over."""
+        """Return whether the entry's deletion was already due when this process first saw it.
+
+        That happens after the operator was down, or after lldap's database was restored.
+        """
         seen = self._seen.get(_key(entry))
         return seen is None or seen.was_overdue
 
     def write(self, entry: E, state: RecycleState, name: str = "") -> E:
-        """Record the state in lldap. With `name`, rename the group in the same call."""
+        """Write the entry's owner and recycle-bin attributes to lldap, and return the new entry.
+
+        If `name` is given, the same request also renames the group.
+        """
         values = {MARK_ATTRIBUTE: (str(state.owner_attr),), RECYCLE_BIN_ATTRIBUTE: state.values()}
         update = Update({"display_name": name} if name else {}, values)
         written = self.directory.write_own(entry, BIN_SHAPE, update)
@@ -179,7 +199,11 @@ class RecycleBin:
         return written
 
     def postpone(self, entry: Entry, state: RecycleState, why: str) -> None:
-        """Give the entry a new period, as long as its first one if the bin is switched off."""
+        """Postpone the entry's final deletion by a full period, and send a Warning event.
+
+        The period is LLDAP_RECYCLE_BIN_SECONDS. If the recycle bin has been switched off, the
+        period is the time from the object's deletion to the entry's current due date.
+        """
         seconds = self.settings.recycle_bin_seconds
         seconds = seconds or (state.delete_at - state.deleted_at).total_seconds()
         later = replace(state, delete_at=_after(self.clock.now(), max(seconds, 1.0)))
@@ -194,12 +218,20 @@ class RecycleBin:
     # --- the guard against mass deletion -------------------------------------------------------
 
     def counted_at(self, resource: Resource) -> datetime.datetime | None:
-        """Return when the object was deleted, if the guard is on. An outage does not move that."""
+        """Return the object's deletionTimestamp, or None if the guard against mass deletion is off.
+
+        The guard uses this time rather than the time of the reconcile, so that an outage does not
+        change which deletions count as having happened together.
+        """
         moment = resource.metadata.get("deletionTimestamp")
         return parse_expiry(moment) if self.settings.mass_deletion_threshold else None
 
     def enqueue_deleted_with(self, resource: Resource) -> None:
-        """Queue the entries that this deletion may have made one of many, or the last admin."""
+        """Enqueue the entries in the recycle bin whose objects were deleted at about the same time.
+
+        This deletion may have reached the mass-deletion threshold, or left one of those entries as
+        the last admin. Their deletions must then be held too.
+        """
         if (moment := self.counted_at(resource)) is None:
             return
         for entries in self._by_kind():
@@ -209,7 +241,11 @@ class RecycleBin:
                     self.enqueue(other)
 
     def needs_confirmation(self, entry: Entry, state: RecycleState) -> bool:
-        """Tell whether the entry has something to lose, and is one of many or the last admin."""
+        """Return whether the entry's deletion must be held until an admin confirms it.
+
+        That applies to a mass deletion and to the last admin. An entry that is already locked out,
+        disabled or expired is not held, because its access has ended or is meant to end.
+        """
         if not self.settings.mass_deletion_threshold or state.is_confirmed or state.is_locked_out:
             return False
         if isinstance(entry, User):
@@ -224,7 +260,10 @@ class RecycleBin:
         return self.directory.mirror.users(), self.directory.mirror.groups()
 
     def warn_of_hold(self, entry: Entry, state: RecycleState) -> None:
-        """Say that the entry still gives access. Each resync says so again."""
+        """Send a Warning event that the deletion is held, so the account or group still works.
+
+        The sweeper repeats this event at each resync.
+        """
         self.events.warning(
             deleted_object(entry, state),
             EventReason.DELETION_HELD,
@@ -236,11 +275,11 @@ class RecycleBin:
         )
 
     def count_held(self) -> int:
-        """Count the entries whose deletion waits for a confirmation."""
+        """Return the number of entries whose deletion is held until an admin confirms it."""
         return sum(bool(state.held) for state in map(recycle_state, self.entries()) if state)
 
     def forget(self, kind: Kind, entry_id: object) -> None:
-        """Drop what is kept in memory for an entry that has left the bin."""
+        """Drop the in-memory state of an entry that is restored or no longer in the recycle bin."""
         self._forget(kind.kind, str(entry_id))
 
     def _forget(self, kind: str, entry_id: str) -> None:
@@ -258,7 +297,11 @@ def _key(entry: Entry) -> tuple[str, str]:
 
 
 def _after(moment: datetime.datetime, seconds: float) -> datetime.datetime:
-    """Add the seconds and round up, because lldap gets whole seconds. No wait stays no wait."""
+    """Return `moment` plus `seconds`, rounded to the whole seconds that are stored in lldap.
+
+    The result is rounded up, so that a delay is never shortened. If `seconds` is 0, it is rounded
+    down, so that the time is due immediately.
+    """
     later = moment.timestamp() + seconds
     return datetime.datetime.fromtimestamp(
         math.ceil(later) if seconds else int(later), datetime.UTC

@@ -1,4 +1,4 @@
-"""Takes a user or group out of the recycle bin for an object that names it."""
+"""Restores an account or group from the recycle bin when an object for it is applied again."""
 
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -25,15 +25,16 @@ from controller.reconcilers.recyclebin.recyclebin import RecycleBin
 from controller.telemetry.events import EventReason, EventRecorder
 from lldap import Group, User
 
-MAX_LOST_GROUPS = 1000  # The CRD allows no more in the status.
+# This is the CRD's limit on the number of items in an LldapUser's status.lostGroups.
+MAX_LOST_GROUPS = 1000
 
 
 @dataclass(frozen=True, kw_only=True)
 class Restorer:
-    """Undoes the lock-out of an entry in the recycle bin. The caller holds the entry's lock.
+    """Restores a group's name, and the memberships that were stored when an entry was locked out.
 
-    The address and the password of an account come back by the ordinary steps of a reconcile, and
-    so do the memberships that manifests declare.
+    The ordinary steps of a reconcile then set the account's e-mail address and password, and add
+    the memberships that manifests declare. The caller must hold the lock of the account or group.
     """
 
     cache_view: Callable[[], CacheView]
@@ -43,7 +44,7 @@ class Restorer:
     bin: RecycleBin
 
     def preview(self, resource: Resource, entry: Entry, state: RecycleState) -> list[str]:
-        """Name the remembered memberships that come back, for a dry run."""
+        """Describe the memberships that restoring the entry would add back, for a dry run."""
         view = self.cache_view().of(resource, entry)
         back = plan_return(view, entry, state).back
         if isinstance(entry, Group):
@@ -63,11 +64,14 @@ class Restorer:
     def restore(
         self, resource: Resource, entry: Entry, state: RecycleState, dropped: Update
     ) -> Iterator[Update]:
-        """Give the memberships back, and yield what to send together with the new owner.
+        """Add the entry's stored memberships back, and yield an update for the caller to send.
 
-        The memberships come first, because the change of owner erases the list of them. An account
-        holds the locks of its groups until then: if it and a group were restored at once, each
-        would leave their membership to the other.
+        The caller sends that update in the same request as the new owner attribute. The memberships
+        are added first, because that request erases the stored list of memberships.
+
+        When an account is restored, its groups stay locked until the `with` block ends. Otherwise
+        an account and a group that are restored concurrently could each see the other as still in
+        the recycle bin, and neither restore would add the membership.
         """
         groups = state.memberships if isinstance(entry, User) else ()
         with self.directory.locks.hold(group_lock(each.group_id) for each in groups):
@@ -79,7 +83,9 @@ class Restorer:
                     self.members.add_by_hand_locked(view, user, group)
                 yield replace(dropped, fields={**dropped.fields, **self._name(resource, entry)})
             except Exception:
-                self.bin.enqueue(entry)  # It must not stay in the bin with these memberships.
+                # The restore failed, so the entry may still be in the recycle bin. Let the sweeper
+                # remove the memberships that were just added.
+                self.bin.enqueue(entry)
                 raise
         note = _describe_restore(entry, state, returning, dropped)
         self.events.warning(resource, EventReason.RESTORED, note)
@@ -89,14 +95,18 @@ class Restorer:
             self.events.warning(resource, EventReason.NOT_RESTORED, note)
 
     def _name(self, resource: Resource, entry: Entry) -> dict[str, str]:
-        """Return a group's name, unless it is taken. The step that renames groups reports that."""
+        """Return the field update that renames a restored group to spec.displayName.
+
+        The result is empty for an account, or if a group already has that name. The later reconcile
+        step that renames groups reports a name conflict.
+        """
         if isinstance(entry, User) or self.directory.named_by(resource) is not None:
             return {}
         return {"display_name": resource.spec["displayName"]}
 
 
 def _including_groups(view: CacheView, user: User, groups: list[Group]) -> list[Group]:
-    """List the groups that the account joins because they include one of these."""
+    """Return the groups that the account would join because they include one of `groups`."""
     account = view.account(user)
     account = replace(account, group_ids=account.group_ids | {each.id for each in groups})
     above = map(lldap_name_of, view.cache.groups_above(map(name_of, groups)))

@@ -1,6 +1,7 @@
 """Locks out and later deletes the users and groups in the recycle bin.
 
-Each entry is a key of the work queue, so it has the workers, retries and timers of any object.
+The entries no longer have Kubernetes objects. Each entry gets its own key in the work queue, so it
+is handled with the same workers, retries and timers as an object.
 """
 
 import logging
@@ -48,7 +49,9 @@ from informers import ApiFailure
 from lldap import Group, LldapError, User
 from lldap.names import LLDAP_ADMIN
 
-CONFIRM_SECONDS = 1.1  # A lock-out is confirmed in the next second.
+# An account whose lock-out is not verified yet is checked again after this delay. Some databases
+# store the time of a password change in whole seconds, so the check must wait for the next second.
+CONFIRM_SECONDS = 1.1
 _HARMLESS = frozenset(
     {Action.WAIT, Action.WAIT_FOR_CANDIDATE, Action.RECORD, Action.HOLD, Action.CONFIRM}
 )
@@ -58,7 +61,10 @@ _LOG = logging.getLogger("controller.reconcilers.recyclebin.sweeper")
 
 @dataclass(frozen=True, kw_only=True)
 class BinSweeper:
-    """Does what is due for an entry in the recycle bin. One thread at a time works on an entry."""
+    """Reconciles the entries in the recycle bin, locking out and deleting each when it is due.
+
+    Only one thread at a time may work on the same entry.
+    """
 
     bin: RecycleBin
     settings: Settings
@@ -71,12 +77,12 @@ class BinSweeper:
     lock_out: BinLockOut
     generated: GeneratedSecrets
     delete_attribute: Callable[[Entry, str], None]
-    """Deletes an attribute of the entry from lldap's schema, unless something else needs it."""
+    """A function that deletes an attribute from lldap's schema, unless it is still needed."""
     queues: Queues
     events: EventRecorder
 
     def reconcile(self, kind: Kind, entry_id: str) -> Result:
-        """Do what is due for one entry, and say when to look at it again."""
+        """Take the next step for one entry in the recycle bin, and return when to requeue it."""
         try:
             return self._reconcile(kind, entry_id)
         except (LldapError, CredentialsError, ReasonedError, ApiFailure, NotLeader) as error:
@@ -105,12 +111,14 @@ class BinSweeper:
             if waiting := self._wait_for_turn(live, state, facts):
                 return waiting
             result = self._act(live, state, facts)
-        if decide_bin(facts) is Action.EMPTY:  # An account's lock is taken before its group's.
+        # Remove the members only after the group's lock is released. Each removal locks an account,
+        # and an account must be locked before a group to avoid deadlocks.
+        if decide_bin(facts) is Action.EMPTY:
             self._remove_members(int(entry_id))
         return result
 
     def _gather(self, entry: Entry, state: RecycleState) -> BinFacts:
-        """Read the facts from the caches."""
+        """Collect the input for `decide_bin` from the informer cache and the lldap cache."""
         due = state.delete_at if state.is_locked_out else state.lock_out_at
         seconds = (due - self.bin.clock.now()).total_seconds()
         is_over = state.is_locked_out and seconds <= 0
@@ -131,7 +139,9 @@ class BinSweeper:
         )
 
     def _why_postponed(self, entry: Entry, state: RecycleState) -> str:
-        """A group has given up its name by now, so other namespaces wait only for accounts."""
+        """Return why the entry's final deletion must be postponed, or "" if it can go ahead."""
+        # Only an account can still have an object waiting for its name. A group was renamed at its
+        # lock-out, so its name is already free.
         waiting = self.cache.by_lldap_name(LLDAP_USER, entry.id) if isinstance(entry, User) else ()
         if first := next(filter(reserves_name, waiting), None):
             return f"{first.kind} {first.key} waits for it"
@@ -145,9 +155,11 @@ class BinSweeper:
         )
 
     def _wait_for_turn(self, entry: Entry, state: RecycleState, facts: BinFacts) -> Result | None:
-        """Ask the rate limiter and the API server before harm is done, and say how long to wait.
+        """Return a requeue result if a destructive action has to wait, or None if it may proceed.
 
-        Raises ProtectedAccount if the entry's namespace may not change it.
+        An action can wait for the rate limit on deletions, for an object on the API server that may
+        restore the entry, or because the operator is being uninstalled. Raise ProtectedAccount if
+        the deleted object's namespace may not change the account or group.
         """
         action, namespace = decide_bin(facts), state.owner_attr.namespace
         if action in _HARMLESS:
@@ -155,7 +167,8 @@ class BinSweeper:
         raise_if_protected(self.cache_view(), namespace, entry)
         if not facts.is_past_delay or action in {Action.POSTPONE, Action.DELETE}:
             _exempt_adopted_admin(self.cache_view(), entry, state)
-            # The turn goes by the uuid, because the end of the object cancels the turn of its uid.
+            # Identify the entry to the rate limiter by its lldap uuid. A place in the queue under
+            # the deleted object's uid would be cancelled when that object disappears.
             waiter = Resource({"metadata": {"namespace": namespace, "uid": entry.uuid}})
             place, seconds = self.rate_limiter.take(waiter)
             if place:
@@ -165,7 +178,7 @@ class BinSweeper:
         return _after(LIST_SECONDS) if self.guard.uninstalling(kind_of(entry)) else None
 
     def _act(self, entry: Entry, state: RecycleState, facts: BinFacts) -> Result:
-        """Carry out the decision for an entry that was just read."""
+        """Carry out the action that `decide_bin` picks for an entry just read from lldap."""
         match decide_bin(facts):
             case Action.WAIT:
                 return _after(facts.seconds_left)
@@ -194,7 +207,10 @@ class BinSweeper:
         return DONE
 
     def _record(self, entry: Entry, state: RecycleState) -> None:
-        """Write the state under this cluster's id, also if it came from a dead cluster."""
+        """Write the entry's recycle-bin state to lldap, with this cluster's id in the owner.
+
+        This repairs removed attributes, and takes over entries of a cluster that was declared dead.
+        """
         self.bin.write(
             entry,
             replace(state, owner_attr=replace(state.owner_attr, cluster=self.settings.cluster)),
@@ -233,20 +249,25 @@ class BinSweeper:
             self.bin.write(entry, replace(state, attributes_to_delete=frozenset()))
             return AT_ONCE
         self._delete_secret(entry, state)
-        # The informer may show the Secret for a little longer, or a claimant keeps it.
+        # Go on to the next action even if the Secret still seems to exist. The informer cache may
+        # lag, or the Secret was kept for an LldapUser that may restore the account.
         facts = replace(facts, has_leftovers=False)
         return self._wait_for_turn(entry, state, facts) or self._act(entry, state, facts)
 
     def _delete_secret(self, entry: Entry, state: RecycleState) -> None:
-        """Delete the generated Secret, unless an object has come that will write to it."""
+        """Delete the generated password Secret, unless an LldapUser may restore the account."""
         is_ours = state.secret and self.settings.watches(state.owner_attr.namespace)
         if is_ours and not self.candidates.has_cached(entry, state, for_deletion=False):
             self.generated.delete(deleted_object(entry, state))
 
-    # --- the end ---------------------------------------------------------------------------
+    # --- the final deletion ----------------------------------------------------------------
 
     def _delete(self, entry: Entry, state: RecycleState) -> None:
-        """Delete a Secret that is left first, because afterwards nothing would know of it."""
+        """Delete the account or group from lldap permanently.
+
+        An account's generated Secret is deleted first, because the Secret's name is stored on the
+        account and would be lost with it.
+        """
         if isinstance(entry, User):
             self._delete_secret(entry, state)
             self.cache_view().records.forget(entry)
@@ -262,9 +283,12 @@ def _after(seconds: float) -> Result:
 
 
 def _exempt_adopted_admin(view: CacheView, entry: Entry, state: RecycleState) -> None:
-    """Raise while the namespace of the built-in groups is gone: somebody has to repair that.
+    """Raise ProtectedAccount for an adopted admin while the built-in groups' namespace is gone.
 
-    The object of lldap_admin shows it, because the operator creates that again whenever it can.
+    Deleting that namespace must not lock out the admins that its LldapUsers had adopted, because an
+    admin is needed to repair the damage. The operator recreates the LldapGroup of lldap_admin
+    whenever it can, so a missing LldapGroup shows that the namespace is gone. The protection lasts
+    a minute after that object is recreated, so that the LldapUsers can be applied again.
     """
     owner_attr, admins = state.owner_attr, view.mirror.group_by_name(LLDAP_ADMIN)
     is_admin = isinstance(entry, User) and admins and view.mirror.member(entry.id, admins.id)
