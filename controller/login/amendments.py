@@ -1,4 +1,8 @@
-"""Decides what the password record has to say before anything is done to the password."""
+"""Decides how to bring the password record up to date before the password itself is handled.
+
+Such an update is called an amendment. For example, it cancels a pending first password after the
+LldapUser has changed to the policy Ignore.
+"""
 
 from dataclasses import dataclass, replace
 from typing import Final, NamedTuple
@@ -10,12 +14,14 @@ from controller.login.resets import decide_result, describe_result, with_result
 from controller.login.transitions import Transition, advance
 from controller.telemetry.events import EventReason
 
-# Without dates, the operator cannot see that somebody has set a password while a first one waited.
+# lldap before 0.6.3 does not report when a password was set, so the operator would not notice that
+# a person has set a password. On those versions, a pending first password is cancelled after this
+# time.
 LAPSE_SECONDS: Final = 120
 
 
 class Notice(NamedTuple):
-    """A Warning about the account."""
+    """The reason and the message of a Warning event about the account."""
 
     reason: EventReason
     description: str
@@ -23,14 +29,14 @@ class Notice(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Amend:
-    """Send the Warnings and write the record. No password changes."""
+    """The action that sends Warning events and writes the password record, but sets no password."""
 
     record: PasswordRecord
     warnings: tuple[Notice, ...] = ()
 
 
 def undone_notice(facts: LoginFacts) -> Notice:
-    """Return the Warning that a restore of lldap has undone the last reset."""
+    """Return the Warning that restoring lldap's database has undone the last password reset."""
     return Notice(EventReason.RESET_UNDONE, describe_result(facts, ResetResult.UNDONE))
 
 
@@ -43,7 +49,11 @@ def _not_set_notice(facts: LoginFacts) -> Notice:
 
 
 def decide_amendment(facts: LoginFacts) -> Amend | None:
-    """Apply each rule to the result of the one before, and return the outcome as one write."""
+    """Return the update that the password record needs, or None if the record is up to date.
+
+    Each rule sees the record as the previous rule left it. The results are combined, so that the
+    record is written to lldap once.
+    """
     amended: Amend | None = None
     for rule in (_follow_dates, _withdraw, _acknowledge_reset, _take_key_from_status, _note_cause):
         if (found := rule(facts)) is not None:
@@ -53,7 +63,12 @@ def decide_amendment(facts: LoginFacts) -> Amend | None:
 
 
 def _follow_dates(facts: LoginFacts) -> Amend | None:
-    """An upgrade to lldap 0.6.3 gives every password the date of the upgrade."""
+    """Update the password record when lldap starts or stops reporting password dates.
+
+    An upgrade to lldap 0.6.3 gives every password the date of the upgrade. Comparing dates then no
+    longer shows whether a person has changed the password, so a stage that relies on that
+    comparison becomes UNKNOWN.
+    """
     record = facts.record
     if record is None or (facts.has_dates and not facts.have_dates_appeared):
         return None
@@ -69,7 +84,11 @@ def _follow_dates(facts: LoginFacts) -> Amend | None:
 
 
 def _withdraw(facts: LoginFacts) -> Amend | None:
-    """A password that nobody asks for any more, or that comes too late, must not be set later."""
+    """Cancel a pending first password or reset that is no longer wanted or has waited too long.
+
+    Otherwise a later reconcile could carry it out and overwrite a password that the person has
+    chosen in the meantime.
+    """
     record = facts.record
     if record is None or not (record.stage is Stage.DUE or _is_reset_unsent(facts, record)):
         return None
@@ -80,7 +99,9 @@ def _withdraw(facts: LoginFacts) -> Amend | None:
     withdrawn = advance(record, transition, date=record.date)
     if facts.policy is PasswordPolicy.IGNORE and not facts.is_disabled:
         return Amend(withdrawn)
-    # The record of release 0.3.0 has no key, and does not say who asked for the reset.
+    # A reset that the annotation reset-password-at requested stays pending as long as the
+    # annotation and the policy still request it. Release 0.3.0 did not record the cause of a reset,
+    # so its resets are treated the same way. Its records are recognised by their empty `key`.
     if not is_first and (record.result is ResetResult.BEGUN or (record.resets and not record.key)):
         return None if facts.sets_once and facts.is_reset_newest else Amend(withdrawn)
     is_late = not facts.has_dates and abs(facts.now - record.since) > LAPSE_SECONDS
@@ -113,7 +134,11 @@ def _acknowledge_reset(facts: LoginFacts) -> Amend | None:
 
 
 def _take_key_from_status(facts: LoginFacts) -> Amend | None:
-    """Release 0.3.0 keeps the key in the status alone, where a restore of the objects loses it."""
+    """Copy the fingerprint of lldap's private key from the status into the password record.
+
+    Release 0.3.0 kept the fingerprint only in the LldapUser's status, which is lost when the object
+    is restored from a backup.
+    """
     record = facts.record
     if record is None or record.key or not facts.key or facts.enforces:
         return None
@@ -121,7 +146,10 @@ def _take_key_from_status(facts: LoginFacts) -> Amend | None:
 
 
 def _note_cause(facts: LoginFacts) -> Amend | None:
-    """The cause of a lock-out can change while it lasts, and 0.5.0 recorded none."""
+    """Update which LldapUser the password record names as the cause of the lock-out.
+
+    The cause can change while the account stays locked out, and release 0.5.0 recorded no cause.
+    """
     if not facts.is_disabled:
         return None
     record = facts.implied_record

@@ -1,4 +1,4 @@
-"""Decides what happens to an account's password."""
+"""Decides which actions a reconcile takes for an account's password."""
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
@@ -12,44 +12,62 @@ from controller.login.record import GENERATING, PasswordRecord, Stage
 
 @dataclass(frozen=True, slots=True)
 class ReportUndone:
-    """Warn once of an undone reset that no annotation asks for. Only the status knows of it."""
+    """The action that warns once that restoring lldap's database has undone a password reset.
+
+    It applies if the annotation reset-password-at has been removed since the reset, so that only
+    the LldapUser's status still shows the reset.
+    """
 
     warnings: tuple[Notice, ...]
 
 
 @dataclass(frozen=True, slots=True)
 class FollowKey:
-    """Note lldap's present key, or warn that the password belongs to another key."""
+    """The action that handles a change of lldap's private key, on which all passwords depend.
+
+    It records the fingerprint of the current key. If lldap no longer accepts `former_key`, it warns
+    instead that the password has stopped working.
+    """
 
     former_key: str | None = None
-    """The key that lldap must still accept. None: no password of the account depends on one."""
+    """The fingerprint of the key under which the password was set.
+
+    None means that no password is known to depend on an earlier key.
+    """
 
 
 @dataclass(frozen=True, slots=True)
 class Enforce:
-    """Prove the Secret's password, and set it if lldap has another one."""
+    """The action that verifies the Secret's password, and sets it if lldap has another password."""
 
 
 @dataclass(frozen=True, slots=True)
 class SetFirst:
-    """Set a first password, or finish setting one. Only a reset replaces a person's password."""
+    """The action that sets the account's first password, or resumes an interrupted attempt.
+
+    With `begins_reset`, it starts a password reset, which replaces the person's current password.
+    """
 
     begins_reset: bool = False
 
 
 @dataclass(frozen=True, slots=True)
 class CheckGenerated:
-    """Keep the Secret of GenerateOnce as long as its password works, and delete it then."""
+    """The action that verifies the GenerateOnce password, and deletes its Secret if it fails."""
 
 
 @dataclass(frozen=True, slots=True)
 class KeepGenerated:
-    """Bring the Secret of GenerateOnce up to date, while lldap's key allows no proof."""
+    """The action that updates the Secret of GenerateOnce without verifying its password.
+
+    It applies after lldap's private key has changed. The password cannot be verified then, but
+    would work again if the former key were restored.
+    """
 
 
 @dataclass(frozen=True, slots=True)
 class TryOutSecret:
-    """Warn now if GenerateOnce could not write its Secret at a later reset."""
+    """The action that warns if a later reset under GenerateOnce could not write its Secret."""
 
 
 PasswordAction = (
@@ -65,14 +83,17 @@ PasswordAction = (
 
 
 class PasswordPlan(NamedTuple):
-    """The actions in their order, and the facts with the record that an amendment would leave."""
+    """The password actions in order, and the facts as they would be after any `Amend` action."""
 
     actions: list[PasswordAction]
     facts: LoginFacts
 
 
 def plan_password(facts: LoginFacts) -> PasswordPlan:
-    """Return what a reconcile would do, as far as that is known before lldap answers."""
+    """Return the password actions that a reconcile would take, without calling lldap.
+
+    The real actions can differ, because the result of FollowKey depends on lldap's response.
+    """
     actions = []
     for decide in PASSWORD_DECISIONS:
         if (action := decide(facts)) is not None:
@@ -83,7 +104,10 @@ def plan_password(facts: LoginFacts) -> PasswordPlan:
 
 
 def decide_undone(facts: LoginFacts) -> ReportUndone | None:
-    """Return what remains of an undone reset once the record is amended."""
+    """Return a Warning action if a restore of lldap has undone a reset whose annotation is gone.
+
+    While the annotation reset-password-at is still set, `decide_amendment` produces that Warning.
+    """
     return (
         ReportUndone((undone_notice(facts),))
         if facts.is_reset_undone and not facts.reset_value
@@ -92,7 +116,10 @@ def decide_undone(facts: LoginFacts) -> ReportUndone | None:
 
 
 def decide_by_policy(facts: LoginFacts) -> PasswordAction | None:
-    """Return what the policy asks for, once the record is amended."""
+    """Return the action that spec.passwordPolicy requires, or None if there is nothing to do.
+
+    The password record in `facts` must already include the update from `decide_amendment`.
+    """
     if facts.enforces:
         return None if facts.is_secret_settled else Enforce()
     if not facts.sets_once:
@@ -105,7 +132,7 @@ def decide_by_policy(facts: LoginFacts) -> PasswordAction | None:
 
 
 def describe(facts: LoginFacts, action: PasswordAction) -> str:
-    """Return the words of a dry run. An action that only keeps records has none."""
+    """Return the text that a dry run shows for the action, or "" if the action is not listed."""
     is_generated = facts.policy in GENERATING
     match action:
         case Amend() | ReportUndone():
@@ -123,14 +150,21 @@ def describe(facts: LoginFacts, action: PasswordAction) -> str:
 
 
 def initial_record(policy: PasswordPolicy, uid: str, key: str | None, now: int) -> PasswordRecord:
-    """Return the record that createUser carries, so that it costs no call of its own."""
+    """Return the password record for a new account.
+
+    The record is sent as part of lldap's createUser request, so it needs no separate write.
+    """
     if policy is PasswordPolicy.IGNORE:
         return PasswordRecord(Stage.NONE, by=uid, key=key or "")
     return PasswordRecord(Stage.DUE, by=uid, key=key or "", since=now)
 
 
 def decide_key(facts: LoginFacts) -> FollowKey | None:
-    """Follow the key for a password that the operator cannot set again by itself."""
+    """Return FollowKey if the recorded fingerprint of lldap's private key needs to be rechecked.
+
+    A password stops working when that key changes. The policies Manage and Generate need no action
+    here, because they set the Secret's password again.
+    """
     if facts.server_key is None or facts.enforces:
         return None
     is_same = facts.server_key == facts.key
@@ -152,11 +186,13 @@ PASSWORD_DECISIONS: Final[Sequence[Callable[[LoginFacts], PasswordAction | None]
 
 
 def _has_left_former_key(facts: LoginFacts) -> bool:
-    """Return whether the account has no password that could be from before the key changed."""
+    """Return whether the account has no password left that was set under lldap's former key."""
     invalid_date = facts.invalid_date
     if facts.is_disabled:
         return True
-    if not facts.has_dates:  # Only a person can say that the password works again.
+    # lldap before 0.6.3 does not show that a new password was set. An admin confirms a new password
+    # by changing the annotation reconcile-at.
+    if not facts.has_dates:
         return invalid_date is not None and facts.is_full_reconcile
     return not facts.has_date(invalid_date or facts.date) or facts.stage in WITHOUT_PASSWORD
 

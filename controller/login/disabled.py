@@ -1,4 +1,7 @@
-"""Decides whether the account of an LldapUser must be locked out. `lock` decides the next step."""
+"""Decides whether the account of an LldapUser must be locked out.
+
+`lock.py` then decides which action the account needs.
+"""
 
 import datetime
 
@@ -15,7 +18,7 @@ from lldap import User
 def disabled_reason(
     user: Resource, now: datetime.datetime, account: User | None = None, *, is_signed: bool = True
 ) -> Reason | None:
-    """Return Disabled or Expired, if the account is to have no access."""
+    """Return the reason Disabled or Expired if the account must be locked out, or else None."""
     spec = user.spec
     if spec.get("disabled") is True or inherited_lock_out(user, account, is_signed=is_signed):
         return Reason.DISABLED
@@ -25,12 +28,16 @@ def disabled_reason(
 def inherited_lock_out(
     user: Resource, account: User | None = None, *, is_signed: bool = True
 ) -> str:
-    """Return the uid of an earlier object whose spec.disabled still holds, or else "".
+    """Return the uid of an earlier LldapUser whose spec.disabled still applies, or else "".
 
-    For example, a command disables bob, and a rebuilt cluster gets his file without that field.
-    The password record names the earlier object, and counts until an admin gives the account its
-    address back. status.disabledBy is a copy, because an open session can remove the record.
-    Reports trust that copy; a caller that writes to lldap checks whether it `is_signed`.
+    For example, a command sets spec.disabled on the LldapUser bob. The cluster is then rebuilt from
+    a manifest that lacks the field. The password record in lldap still names the earlier LldapUser,
+    so bob stays disabled until the new LldapUser sets spec.disabled itself. The password record
+    counts only while the account has the placeholder e-mail address of a lock-out.
+
+    status.disabledBy holds a copy of the uid, because a person who is still logged in to lldap can
+    remove the password record. A caller that writes to lldap passes `is_signed`, which says whether
+    the status has a valid signature. Callers that only report trust the copy without that check.
     """
     if user.spec.get("disabled") is not None:
         return ""
@@ -41,10 +48,11 @@ def inherited_lock_out(
 
 
 def disabled_by(user: Resource, account: User, inherited: str, *, is_guarded: bool) -> str:
-    """Return the uid of the object that the password record names as the cause of the lock-out.
+    """Return the uid of the LldapUser to record as the cause of the lock-out, or "" for none.
 
-    `is_guarded` means LLDAP_RECREATE_DELETED_ACCOUNTS=false. Only then does a record get a cause,
-    but a record that has one keeps it when the setting changes.
+    `inherited` is the result of `inherited_lock_out`. `is_guarded` is true if
+    LLDAP_RECREATE_DELETED_ACCOUNTS is false. A cause is first recorded only with that setting, but
+    a password record that already has a cause keeps one after the setting changes.
     """
     if not user.spec.get("disabled"):
         return inherited

@@ -1,4 +1,4 @@
-"""All that the decisions about an account's password and lock-out rest on."""
+"""Defines LoginFacts, the input of the decisions about an account's password and lock-out."""
 
 from dataclasses import dataclass, replace
 from functools import cached_property
@@ -25,12 +25,17 @@ from controller.ownership.ownerattribute import Origin, OwnerAttribute, parse_ow
 from lldap import User
 
 WITHOUT_PASSWORD: Final = frozenset({Stage.NONE, Stage.DUE, Stage.LOST})
+"""The stages of the password record in which the account has no usable password."""
 DESCRIBING_ONE_DATE: Final = WITHOUT_PASSWORD | {Stage.RESET, Stage.FIRST}
+"""The stages of the password record that hold only until lldap reports another password date."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class LoginFacts:
-    """An LldapUser and its account at one moment. Gather them again after each change."""
+    """A snapshot of an LldapUser, its lldap account and its Secret.
+
+    Gather the facts again after each change to the account, the Secret or the status.
+    """
 
     uid: str
     namespace: str
@@ -38,15 +43,15 @@ class LoginFacts:
     policy: PasswordPolicy
     is_disabled: bool = False
     disabled_by: str = ""
-    """What the record's word of that name has to say."""
+    """The uid of the LldapUser to record as the cause of the lock-out. Empty means no cause."""
     reset_value: str | None = None
-    """The value of the annotation reset-password-at."""
+    """The value of the annotation reset-password-at, or None if the LldapUser lacks it."""
     is_new_spec: bool = False
     """Whether no reconcile has acted on this generation of the object."""
     is_full_reconcile: bool = False
     """Whether the annotation reconcile-at has a new value."""
     now: int = 0
-    """The operator's clock, in Unix time."""
+    """The current time on the operator's clock, in Unix seconds."""
 
     user: User
     has_disabled_address: bool = False
@@ -54,20 +59,26 @@ class LoginFacts:
     server_key: str | None = None
 
     status: PasswordStatus
-    """The status as this reconcile has drafted it so far."""
+    """The password fields of the status, including this reconcile's unsaved changes."""
     stored: PasswordStatus
-    """The status that the API server has."""
+    """The password fields of the status as it is stored in the API server."""
     is_stored_for_account: bool = True
 
     secret_version: Object | None = None
-    """The version of the Secret that the spec names, by the cache."""
+    """The uid and resourceVersion of the password's Secret in the informer cache.
+
+    None means that the cache has no such Secret, or that the policy is Ignore.
+    """
     has_generated_secret: bool = False
     is_secret_renamed: bool = False
-    """Whether the status names another generated Secret than the spec does."""
+    """Whether the generated Secret's name in the status differs from the name in the spec."""
     is_secret_foreign: bool = False
     """Whether the spec names a Secret that was not generated for this account."""
     is_secret_checked: bool = True
-    """Whether this process has compared a generated Secret with its settings."""
+    """Whether the generated Secret was compared with the settings since the operator started.
+
+    It is also true if the policy generates no Secret.
+    """
     is_verified_since_resync: bool = True
     is_locked_since_resync: bool = True
 
@@ -87,7 +98,7 @@ class LoginFacts:
         )
 
     def with_record(self, record: PasswordRecord) -> "LoginFacts":
-        """Return the facts as they would be once lldap has this record."""
+        """Return a copy of the facts in which the account has the given password record."""
         attributes = {
             **self.user.attributes,
             PASSWORD_ATTRIBUTE: (str(record.for_account(self.user)),),
@@ -100,22 +111,22 @@ class LoginFacts:
 
     @property
     def sets_once(self) -> bool:
-        """Return whether the operator is to set a first password, and then leave it alone."""
+        """Whether the account is enabled and its policy sets only a first password."""
         return self.policy in SETTING_ONCE and not self.is_disabled
 
     @property
     def enforces(self) -> bool:
-        """Return whether the operator is to keep the password equal to the Secret."""
+        """Whether the account is enabled and its policy keeps the password equal to the Secret."""
         return self.policy in ENFORCING and not self.is_disabled
 
     @cached_property
     def record(self) -> PasswordRecord | None:
-        """Return the account's password record, if it has one."""
+        """The account's password record, or None if it has no readable record."""
         return read_record(self.user)
 
     @property
     def implied_record(self) -> PasswordRecord:
-        """Return the record, or one that says what is known of an account without a record."""
+        """The account's password record or, if it has none, a record inferred from other facts."""
         if self.record is not None:
             return self.record
         if self.is_revoked and self.has_disabled_address:
@@ -128,49 +139,58 @@ class LoginFacts:
 
     @property
     def key(self) -> str | None:
-        """Return the fingerprint of the key that the password belongs to, if that is known."""
+        """The fingerprint of lldap's private key when the password was set, or None if unknown."""
         return (self.record and self.record.key) or as_word(self.status.server_key)
 
     @property
     def invalid_date(self) -> str | None:
-        """Return the date of a password that a change of lldap's key has made useless."""
+        """The date of the password that stopped working because lldap's private key changed.
+
+        None means that no such key change has been recorded.
+        """
         if self.record is not None and self.record.key:
             return self.record.invalid or None
         return as_word(self.status.invalid_date)
 
     @cached_property
     def date(self) -> str:
-        """Return lldap's date of the password, or of the account if lldap has no such dates."""
+        """The time of the last password change, or of the account's creation before lldap 0.6.3."""
         return password_date(self.user)
 
     def has_date(self, noted: str | None) -> bool:
-        """Return whether the password still has a date that the record or the status has noted."""
+        """Return whether the time of the last password change still equals the `noted` time."""
         return is_same_date(noted, self.date)
 
     @cached_property
     def has_dates(self) -> bool:
-        """Return whether lldap says when a password was set, as it does from 0.6.3 on."""
+        """Whether lldap reports when a password was set, which it does from 0.6.3 on."""
         return self.user.password_modified_date is not None
 
     @property
     def have_dates_appeared(self) -> bool:
-        """Return whether the record is from before an upgrade of lldap to 0.6.3."""
+        """Whether lldap was upgraded to 0.6.3 or later since the password record was written."""
         record, created = self.record, self.user.creation_date
         if record is None or not self.has_dates:
             return False
-        # Release 0.3.0 does not say so, but no password has the very date of its account.
+        # Operator release 0.3.0 did not write `is_undated`. If lldap reported no password dates,
+        # that release recorded the account's creation time instead. A password that was really set
+        # never has exactly that time, to a fraction of a second.
         is_evident = record.stage is Stage.FIRST and record.date == created and "." in created
         return record.is_undated or is_evident
 
     @property
     def is_created(self) -> bool:
-        """Return whether the owner attribute says that the operator created the account."""
+        """Whether the owner attribute says that the operator created the account."""
         owner_attr = parse_owner(self.user.attributes)
         return isinstance(owner_attr, OwnerAttribute) and owner_attr.origin is Origin.CREATED
 
     @cached_property
     def stage(self) -> Stage | None:
-        """Return the record's stage as far as lldap's dates and the status agree, or None."""
+        """The stage of the password record, corrected by lldap's password date and the status.
+
+        For example, a recorded FIRST becomes OWN if lldap shows that the password was changed
+        afterwards. None means that the stage is unknown.
+        """
         user, record, status = self.user, self.record, self.status
         was_never_set = has_exact_date(user) and self.date == user.creation_date
         if was_never_set and (record is None or record.stage is Stage.MANAGED) and self.is_created:
@@ -179,7 +199,8 @@ class LoginFacts:
             return Stage.LOST if self.has_date(status.revoked_date) else None
         if record.stage in DESCRIBING_ONE_DATE and record.is_outdated(user):
             return None if self.have_dates_appeared else Stage.OWN
-        # During a rollback an earlier release sets passwords, and notes that in the status alone.
+        # If the operator was rolled back, the older release may have set a password and noted that
+        # only in the status. A password record that says "no password" is then wrong.
         is_of_other_password = self.has_dates and not self.has_date(status.date or self.date)
         is_noted = (status.hash is not None or status.date is not None) and not is_of_other_password
         is_contradicted = is_noted and not record.date and not has_exact_date(user)
@@ -189,21 +210,23 @@ class LoginFacts:
 
     @property
     def is_first_password_due(self) -> bool:
-        """Return whether InitialOnly or GenerateOnce has to set a password, or finish that."""
+        """Whether InitialOnly or GenerateOnce must set a first password, or finish setting it."""
         stage, record = self.stage, self.record
         if stage in {Stage.RESET, Stage.SETTING}:
             return True
         if not self.has_dates:
-            # Anybody may have set a password while this object did not ask for one.
+            # lldap before 0.6.3 does not show whether a person has set a password. So set a first
+            # password only if this same LldapUser recorded that it is due.
             return stage is Stage.DUE and record is not None and record.by == self.uid
         is_generated = self.policy is PasswordPolicy.GENERATE_ONCE
         return stage in {Stage.NONE, Stage.DUE} or (stage is Stage.LOST and is_generated)
 
     @property
     def awaited_first_password(self) -> bool:
-        """Return whether an earlier release left an account of InitialOnly without its password.
+        """Whether an earlier operator release seems not to have set the InitialOnly password.
 
-        Equal dates do not prove that, so ask only for a disabled account, which keeps no password.
+        A password date that equals the creation date does not guarantee that. So use this property
+        only for a locked-out account, whose password is replaced in any case.
         """
         return (
             self.policy is PasswordPolicy.INITIAL_ONLY
@@ -215,17 +238,18 @@ class LoginFacts:
 
     @property
     def is_revoked(self) -> bool:
-        """Return whether the password is the one that was set to lock the account out."""
+        """Whether the account still has the random password that was set to lock it out."""
         is_recorded = self.record is None or self.record.stage is Stage.REVOKED
         return is_recorded and self.has_date(self.status.revoked_date)
 
     @property
     def is_reset_requested(self) -> bool:
-        """Return whether the annotation reset-password-at has a value that is new.
+        """Whether the annotation reset-password-at has a new value that requests a reset.
 
-        The value that an object has when it first sees its account is not new: the object may be a
-        restored one, or one that adopts the account. And an account that is known to have no
-        password needs no reset: its first password answers the value.
+        A value does not count as new if the LldapUser already had it when it first found its
+        account, because the LldapUser may have been restored from a backup or may be adopting the
+        account. An account that is known to have no password needs no reset either, because its
+        first password counts as the reset.
         """
         value, status = self.reset_value, self.status
         if not value or status.state is None or value == status.reset_at:
@@ -236,36 +260,40 @@ class LoginFacts:
 
     @property
     def observed_reset(self) -> str | None:
-        """Return the digest of the last value that the object has answered."""
-        status = self.status  # Release 0.3.0 keeps that value in passwordResetAt.
+        """The digest of the last reset-password-at value that the status shows as handled."""
+        # Release 0.3.0 stored the last handled value in status.passwordResetAt instead.
+        status = self.status
         return status.observed_reset or (status.reset_at and reset_digest(status.reset_at))
 
     @property
     def has_recorded_reset(self) -> bool:
-        """Return whether the record has the annotation's value."""
+        """Whether the password record lists the current value of reset-password-at."""
         value, record = self.reset_value, self.record
         return bool(value and record and reset_digest(value) in record.resets)
 
     @property
     def is_reset_newest(self) -> bool:
-        """Return whether the annotation's value is the last one that the record has."""
+        """Whether the current value of reset-password-at is the newest in the password record."""
         value, record = self.reset_value, self.record
         return bool(value and record and record.resets[-1:] == (reset_digest(value),))
 
     @property
     def reset_result(self) -> ResetResult | None:
-        """Return what the record says of the annotation's value."""
+        """The recorded result of the current reset-password-at value, or None if there is none."""
         return self.record.result if self.record and self.is_reset_newest else None
 
     @property
     def is_reset_undone(self) -> bool:
-        """Return whether the status knows of a reset that the record no longer has."""
+        """Whether the status shows a completed reset that is missing from the password record.
+
+        That happens when lldap's database is restored from a backup that is older than the reset.
+        """
         done = self.status.done_reset
         return done is not None and not (self.record and done in self.record.resets)
 
     @property
     def is_recently_verified(self) -> bool:
-        """Return whether lldap still has the password that was proved last."""
+        """Whether the last verification of the password still holds and need not be repeated."""
         if self.is_full_reconcile or not self.has_date(self.status.date):
             return False
         if self.server_key not in {None, self.status.server_key}:
@@ -274,7 +302,7 @@ class LoginFacts:
 
     @property
     def is_secret_settled(self) -> bool:
-        """Return whether the Secret is as it should be, and its password is known to work."""
+        """Whether the Secret is up to date and its password is known to work."""
         return (
             self.secret_version is not None
             and self.status.secret == self.secret_version

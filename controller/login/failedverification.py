@@ -1,4 +1,8 @@
-"""Decides what it shows that the password in the Secret of GenerateOnce does not work."""
+"""Decides what to record when the password in the Secret of GenerateOnce no longer works.
+
+Usually the person has chosen a new password. But the Secret may have been edited instead, in which
+case the first password may still work.
+"""
 
 from typing import NamedTuple
 
@@ -8,16 +12,19 @@ from controller.login.transitions import Transition, advance
 
 
 class FailedVerification(NamedTuple):
-    """What happens before the Secret is deleted."""
+    """What to record and report before the generated Secret is deleted."""
 
     record: PasswordRecord | None
-    """None: the record stays as it is."""
+    """The password record to write, or None to leave the record unchanged."""
     warns: bool
-    """Whether the Secret may have been edited, so that the first password may still work."""
+    """Whether to warn that the Secret may have been edited, so the first password may work."""
 
 
 def decide_failed_verification(facts: LoginFacts, digest: str | None) -> FailedVerification:
-    """`digest` is that of the password that failed, or None if the Secret holds none."""
+    """Decide what to record and whether to warn after the generated password has failed.
+
+    `digest` is the digest of the password that failed, or None if the Secret holds no password.
+    """
     is_edited = digest is not None and facts.status.hash not in {None, digest}
     is_in_use = facts.stage is Stage.FIRST
     if digest is None or is_edited or _is_date_conclusive(facts):
@@ -32,15 +39,20 @@ def decide_failed_verification(facts: LoginFacts, digest: str | None) -> FailedV
 
 
 def _is_date_conclusive(facts: LoginFacts) -> bool:
-    """Return whether lldap's date would show by itself that the person has a new password."""
+    """Return whether lldap's password date alone would reveal that the password was changed."""
     has_lost_track = facts.record is not None and facts.record.was == Stage.FIRST
     return has_exact_date(facts.user) and not has_lost_track
 
 
 def _describes_last_verification(facts: LoginFacts) -> bool:
-    """Return whether the record is as new as the status. An older database has an older one."""
+    """Return whether the password record and the status describe the same verified password.
+
+    They can differ after lldap's database is restored from a backup, which may hold an earlier
+    first password.
+    """
     record, version = facts.record, (facts.status.secret or {}).get("resourceVersion")
     if record is None:
         return True
-    # The record of release 0.3.0 names no version of the Secret.
+    # Release 0.3.0 did not store the Secret's resourceVersion in the password record, so an empty
+    # `secret` is accepted too.
     return Stage.FIRST in {record.stage, record.was} and record.secret in {"", version}

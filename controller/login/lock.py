@@ -1,4 +1,4 @@
-"""Decides whether an account is locked out or enabled, and which record says so."""
+"""Decides whether to lock an account out or enable it, and which password record to write."""
 
 from dataclasses import dataclass, replace
 
@@ -15,26 +15,33 @@ from controller.login.transitions import Transition, advance
 
 @dataclass(frozen=True, slots=True)
 class LockOut:
-    """Replace the account's e-mail address and password, and revoke its tokens."""
+    """The action that replaces the account's e-mail address and password and revokes its tokens."""
 
 
 @dataclass(frozen=True, slots=True)
 class Enable:
-    """Warn that the account is enabled again, and record which password it needs."""
+    """The action that warns that a locked-out account is enabled again, and records that.
+
+    `transition` determines whether the account then gets a new first password.
+    """
 
     transition: Transition
 
 
 @dataclass(frozen=True, slots=True)
 class ClearLockOut:
-    """Record that somebody else has enabled the account."""
+    """The action that records that a lock-out has already been undone in lldap, as by an admin."""
 
 
 LockAction = LockOut | Enable | ClearLockOut
 
 
 def decide_lock(facts: LoginFacts) -> LockAction | None:
-    """Decide before the e-mail address is restored, because that address is the evidence."""
+    """Return the action that locks the account out or enables it, or None if none is needed.
+
+    Call this before the account's e-mail address is restored, because the placeholder address shows
+    that the account is still locked out.
+    """
     if facts.is_disabled:
         return None if _is_lock_out_confirmed(facts) else LockOut()
     if _is_still_locked_out(facts):
@@ -43,7 +50,11 @@ def decide_lock(facts: LoginFacts) -> LockAction | None:
 
 
 def revoking_record(facts: LoginFacts) -> PasswordRecord:
-    """Return the record that begins a lock-out. It remembers an account without a password."""
+    """Return the password record to write at the start of a lock-out.
+
+    If the account has never had a password, the record keeps that fact in `was`, so that the
+    account can still get its first password when it is enabled again.
+    """
     record = facts.record
     if record is not None and may_be_locked_out(facts.user):
         was = record.was
@@ -56,29 +67,36 @@ def revoking_record(facts: LoginFacts) -> PasswordRecord:
 
 
 def what_was_set(facts: LoginFacts) -> str:
-    """Name what somebody has set on a locked-out account. An older database has set nothing."""
+    """Return what was changed in lldap on a locked-out account: "password", "email" or "".
+
+    A password date from before the lock-out means that lldap's database was restored from a backup,
+    so it does not count as a change.
+    """
     revoked = facts.stored.revoked_date or ""
     if facts.has_dates and not facts.has_date(revoked):
-        # The dates of an upgrade of lldap are newer too. ISO dates in UTC sort as texts.
+        # An upgrade to lldap 0.6.3 also makes the password date newer, so exclude that case. The
+        # dates are ISO 8601 in UTC, so they can be compared as strings.
         return "password" if facts.date > revoked and not facts.have_dates_appeared else ""
     return "email" if may_be_locked_out(facts.user) and not facts.has_disabled_address else ""
 
 
 def after_enabling(facts: LoginFacts, action: Enable) -> LoginFacts:
-    """Return the facts with the record and the status that enabling leaves."""
+    """Return the facts with the password record and status that the enabled account will have."""
     record, status = advance(facts.record, action.transition, date=facts.date), facts.status.copy()
     status.hash = None
     if record.stage in {Stage.DUE, Stage.RESET}:
         record = replace(record, since=facts.now)
-    if record.stage in {Stage.NONE, Stage.DUE}:  # Nobody has a password, as in a new account.
+    # The account has no usable password, so treat it like a newly created account.
+    if record.stage in {Stage.NONE, Stage.DUE}:
         record, status.date = replace(record, by=facts.uid), None
     return replace(facts.with_record(record), status=status)
 
 
 def voids_generated_password(facts: LoginFacts, action: Enable) -> bool:
-    """Return whether the password in a generated Secret must not come back with the account."""
-    # The recycle bin locks an account out without marking its Secret as void. The replaced
-    # address shows a lock-out that was not confirmed yet.
+    """Return whether enabling the account must invalidate the password in its generated Secret."""
+    # The recycle bin locks an account out without marking the Secret's password as revoked, so that
+    # has to happen now. If the lock-out was not confirmed yet, the placeholder e-mail address shows
+    # that it had begun.
     is_void = action.transition is Transition.ENABLE_WITHOUT_PASSWORD
     return is_void or facts.has_disabled_address or facts.policy is PasswordPolicy.GENERATE_ONCE
 
@@ -86,20 +104,24 @@ def voids_generated_password(facts: LoginFacts, action: Enable) -> bool:
 def _is_lock_out_confirmed(facts: LoginFacts) -> bool:
     if not facts.has_disabled_address or facts.is_full_reconcile:
         return False
-    # Without dates lldap does not show a new password, so each resync replaces the password.
+    # lldap before 0.6.3 does not show that a new password was set. On those versions, the lock-out
+    # is repeated at each resync.
     return (facts.has_dates or facts.is_locked_since_resync) and facts.is_revoked
 
 
 def _is_still_locked_out(facts: LoginFacts) -> bool:
-    """Return whether lldap still shows the lock-out, or a part of it."""
+    """Return whether the account in lldap is still fully or partly locked out."""
     record = facts.record
     has_address = facts.has_disabled_address and not facts.has_declared_address
-    if record is None:  # An earlier release disables an account without a record.
+    # Operator releases before 0.3.0 locked accounts out without writing a password record.
+    if record is None:
         return has_address
     is_current = not record.is_outdated(facts.user)
     if record.stage is Stage.REVOKED:
         return has_address or (facts.has_dates and is_current)
-    # The address is replaced first. A newer password without it shows a record that arrived late.
+    # A lock-out replaces the e-mail address before the password. So a newer password together with
+    # a normal address was not set by the lock-out. In that case the REVOKING record comes from a
+    # delayed write, and is ignored.
     return record.stage is Stage.REVOKING and (has_address or is_current)
 
 

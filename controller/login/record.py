@@ -1,11 +1,13 @@
-"""The password record: an attribute in lldap that says what the operator did to a password.
+"""Defines the password record, an lldap attribute that says what the operator did to a password.
 
-lldap does not say whether an account has a password, and its dates cannot prove it: releases before
-0.6.3 have none, and MariaDB keeps whole seconds. So the operator writes the record before each call
-that it describes. The record is in lldap, where it survives a restore of the objects.
+lldap does not report whether an account has a password. The time of the last password change is not
+enough to tell, because lldap before 0.6.3 does not report it and MariaDB stores only whole seconds.
+So the operator writes its intent into the attribute `kubernetes-password-state` before it sets a
+first password or locks an account out. The record is stored in lldap, so it survives a restore of
+the Kubernetes objects.
 
-People can remove the attribute from their own account, and any LDAP reader can read it. So it holds
-nothing secret, and a missing record never allows more than a present one.
+Any LDAP client can read the attribute, so it holds nothing secret. People can also remove it from
+their own account, so a missing record must never allow more than an existing record would.
 """
 
 import enum
@@ -24,40 +26,57 @@ from lldap import AttributeSchema, AttributeType, User
 
 PASSWORD_SHAPE: Final = AttributeSchema(PASSWORD_ATTRIBUTE, AttributeType.STRING)
 
-# With these policies the Secret is always the password.
+# With these policies, the operator keeps the account's password equal to the Secret.
 ENFORCING: Final = frozenset({PasswordPolicy.MANAGE, PasswordPolicy.GENERATE})
-# With these policies the operator sets a first password, and the person owns it from then on.
+# With these policies, the operator sets a first password and leaves later changes to the person.
 SETTING_ONCE: Final = frozenset({PasswordPolicy.INITIAL_ONLY, PasswordPolicy.GENERATE_ONCE})
-# With these policies the operator writes the Secret.
+# With these policies, the operator generates the password and writes it into a Secret.
 GENERATING: Final = frozenset({PasswordPolicy.GENERATE, PasswordPolicy.GENERATE_ONCE})
 
 
 class Stage(enum.StrEnum):
-    """The first word of the record."""
+    """The state of an account's password, which is stored as the first word of the record."""
 
-    NONE = "none"  # The account has no password, and the policy asked for none.
-    DUE = "due"  # The first password is still to be set.
-    RESET = "reset"  # A new first password is to replace the present one.
-    SETTING = "setting"  # The first password is being sent, and may have arrived.
-    FIRST = "first"  # The first password was set and proved.
-    OWN = "own"  # The password is the person's own.
-    UNKNOWN = "unknown"  # The password may be the person's own, or there may be none.
-    MANAGED = "managed"  # The password follows a Secret.
-    REVOKING = "revoking"  # The account is being locked out.
-    REVOKED = "revoked"  # The account is locked out: nobody knows its password.
-    LOST = "lost"  # The account was enabled again, and nobody knows its password.
+    NONE = "none"
+    """The account has no password, and the operator is not about to set a password."""
+    DUE = "due"
+    """The operator still has to set the account's first password."""
+    RESET = "reset"
+    """A reset has begun, so a new first password must replace the current password."""
+    SETTING = "setting"
+    """The operator is setting the first password, and lldap may already have stored it."""
+    FIRST = "first"
+    """The operator has set and verified the first password."""
+    OWN = "own"
+    """The person has set their own password."""
+    UNKNOWN = "unknown"
+    """The operator cannot tell whether the person has set a password."""
+    MANAGED = "managed"
+    """The operator keeps the password equal to a Secret."""
+    REVOKING = "revoking"
+    """A lock-out has begun, but is not confirmed yet."""
+    REVOKED = "revoked"
+    """The account is locked out with a random password that the operator has discarded."""
+    LOST = "lost"
+    """The account was enabled again, but still has the random password from its lock-out."""
 
 
 class ResetResult(enum.StrEnum):
-    """What has become of the present value of the annotation reset-password-at."""
+    """The result of the reset that a value of the annotation reset-password-at requests."""
 
     BEGUN = "begun"
     DONE = "done"
-    OLD = "old"  # It was used before, or the object had it when it first saw its account.
+    OLD = "old"
+    """The value of reset-password-at was ignored because it is not new.
+
+    Either the value was used before, or the LldapUser already had it when it found its account.
+    """
     DISABLED = "disabled"
-    POLICY = "policy"  # The policy has no first password.
+    POLICY = "policy"
+    """The value was ignored because the policy is neither InitialOnly nor GenerateOnce."""
     INTERRUPTED = "interrupted"
-    UNDONE = "undone"  # It was done, and lldap has an older database by now.
+    UNDONE = "undone"
+    """The reset was done, but lldap's database was then restored from an older backup."""
 
 
 _STAGES: Final = frozenset(Stage)
@@ -66,36 +85,55 @@ _RESULTS: Final = frozenset(ResetResult)
 
 @dataclass(frozen=True, slots=True)
 class PasswordRecord:
-    """The value of the attribute, such as `first by=<uid> date=<time> key=<fingerprint>`.
+    """The parsed value of the lldap attribute `kubernetes-password-state`.
 
-    A release skips the words that it does not know, and drops them when it writes the record.
+    An example is `first by=<uid> date=<time> key=<fingerprint>`. Unknown `name=value` pairs, such
+    as those of a newer operator release, are ignored on reading and dropped on writing.
     """
 
     stage: Stage
     by: str = ""
-    """The uid of the object that created the account or replaced its password."""
+    """The uid of the LldapUser that created the account or replaced its password."""
     date: str = ""
-    """lldap's date of the password that the stage describes. Empty means the account's creation."""
+    """The time of the last password change that lldap reported when the stage was recorded.
+
+    Empty stands for the time at which the account was created.
+    """
     was: str = ""
-    """The stage before a lock-out, before SETTING in a reset, or before the dates appeared."""
+    """An earlier stage that later decisions need, or empty.
+
+    - During a lock-out, it is NONE or DUE if the account had no password before.
+    - In the stage SETTING, it is RESET if the password is being set for a reset.
+    - In the stage UNKNOWN, it is FIRST if the operator had set a first password.
+    """
     resets: tuple[str, ...] = ()
-    """The digests of the last values of the annotation reset-password-at, the newest last."""
+    """The digests of the recent values of the annotation reset-password-at, oldest first."""
     result: ResetResult | None = None
-    """The result of the newest of these values. None: the annotation was removed."""
+    """The result of the newest value in `resets`, or None if reset-password-at is not set."""
     key: str = ""
-    """The fingerprint of lldap's key that the password belongs to."""
+    """The fingerprint of lldap's private key when the password was set, or empty if unknown."""
     invalid: str = ""
-    """lldap's date of the password when the operator saw that lldap no longer has that key."""
+    """The date of the password that stopped working because lldap's private key changed.
+
+    Empty means that the operator has seen no such change.
+    """
     secret: str = ""
-    """The generated Secret's resourceVersion at the last proof, if lldap has no exact dates."""
+    """The resourceVersion of the generated Secret when its password was last verified.
+
+    It is recorded only if lldap's password date is missing or has no fraction of a second.
+    """
     since: int = 0
-    """When a first password became due, in Unix time by the operator's clock."""
+    """The Unix time on the operator's clock at which a first password became due, or 0."""
     sessions: str = ""
-    """Why a lock-out could not end the sessions: `mfa` or `replicas`."""
+    """Why the lock-out could not end the account's sessions, or empty if it ended them.
+
+    `mfa` means that lldap demanded a second factor. `replicas` means that the logout may not have
+    reached every replica of lldap.
+    """
     disabled_by: str = ""
-    """The uid of the object whose spec.disabled caused the lock-out."""
+    """The uid of the LldapUser whose spec.disabled caused the lock-out, or empty if unknown."""
     is_undated: bool = False
-    """Whether lldap had no dates of passwords when the record was written."""
+    """Whether the record was written while lldap reported no password dates (before 0.6.3)."""
 
     def __str__(self) -> str:
         values = {
@@ -115,16 +153,16 @@ class PasswordRecord:
         return " ".join([self.stage, *(f"{name}={text}" for name, text in values.items() if text)])
 
     def for_account(self, user: User) -> "PasswordRecord":
-        """Return the record as it is written now, with whether lldap has dates."""
+        """Return a copy with `is_undated` set if lldap reports no password date for `user`."""
         return replace(self, is_undated=user.password_modified_date is None)
 
     def is_outdated(self, user: User) -> bool:
-        """Return whether lldap's date shows that somebody has set a password since."""
+        """Return whether lldap's password date has changed since this record was written."""
         return not is_same_date(self.date or user.creation_date, password_date(user))
 
 
 def read_record(user: User) -> PasswordRecord | None:
-    """Return the account's record, or None if it has none that this release understands."""
+    """Return the account's password record, or None if it is missing or has an unknown stage."""
     values = user.attributes.get(PASSWORD_ATTRIBUTE)
     return _parse(values[0]) if values else None
 
@@ -154,7 +192,7 @@ def _parse(text: str) -> PasswordRecord | None:
 
 
 def reset_digest(value: str) -> str:
-    """Return what the record keeps of a value of the annotation reset-password-at."""
+    """Return the short digest under which a value of the annotation reset-password-at is stored."""
     return hashlib.sha256(value.encode()).hexdigest()[:12]
 
 
@@ -164,13 +202,15 @@ def password_date(user: User) -> str:
 
 
 def is_same_date(noted: str | None, shown: str) -> bool:
-    """Return whether lldap still shows a date that was noted earlier.
+    """Return whether the date that lldap reports now (`shown`) equals a stored date (`noted`).
 
-    A migration from SQLite to PostgreSQL rounds nanoseconds to microseconds.
+    Migrating lldap from SQLite to PostgreSQL rounds nanoseconds to microseconds, so a date that was
+    rounded in this way counts as equal.
     """
     if noted is None or len(noted) <= len(shown) or "." not in shown:
         return noted == shown
-    try:  # Python cuts the nanoseconds off.
+    # Python truncates nanoseconds, whereas PostgreSQL may have rounded them up by one microsecond.
+    try:
         rounded_by = datetime.fromisoformat(shown) - datetime.fromisoformat(noted)
     except (TypeError, ValueError):
         return False
@@ -178,18 +218,21 @@ def is_same_date(noted: str | None, shown: str) -> bool:
 
 
 def has_exact_date(user: User) -> bool:
-    """Return whether the password's date has a fraction, so that no two changes share it."""
+    """Return whether lldap reports the last password change with a fraction of a second.
+
+    Only then can two password changes be told apart by their dates.
+    """
     return "." in (user.password_modified_date or "")
 
 
 def is_password_revoked(user: User) -> bool:
-    """Return whether the record says that the password is revoked, and no date contradicts it."""
+    """Return whether a lock-out has replaced the password, and lldap shows no change since."""
     record = read_record(user)
     return record is not None and record.stage is Stage.REVOKED and not record.is_outdated(user)
 
 
 def may_be_locked_out(user: User) -> bool:
-    """Return whether a lock-out was begun or finished, and the account not enabled since."""
+    """Return whether the password record shows a lock-out that is in progress or complete."""
     record = read_record(user)
     return record is not None and record.stage in {Stage.REVOKING, Stage.REVOKED}
 
@@ -200,16 +243,18 @@ def policy_of(user: Resource) -> str:
 
 
 def awaits_new_password(owner: Resource, user: User) -> bool:
-    """Return whether `owner` took the account over and has not yet replaced its password.
+    """Return whether the LldapUser `owner` has adopted the account but not replaced its password.
 
-    Until then the former holder can log in, so the account must join no group. This applies to
-    Manage and Generate only: the other policies are there to keep a person's password.
+    Until the password is replaced, the account's previous holder can still log in, so the account
+    must not be added to any group. This applies only to the policies Manage and Generate, because
+    the other policies are meant to keep a person's password.
     """
     if policy_of(owner) not in ENFORCING:
         return False
     record = read_record(user)
     if record is not None and record.by == owner.uid:
         return False
-    # An account of an earlier release has no record, but the status has its proof.
+    # Earlier operator releases wrote no password record. For their accounts, status.passwordHash
+    # shows that the Secret's password was verified.
     status = owner.recorded
     return not (status.get("uuid") == user.uuid and PasswordStatus(status).hash)

@@ -1,6 +1,7 @@
-"""Answers each value of the annotation reset-password-at: with a reset, or with the reason why not.
+"""Decides the result of each value of the annotation reset-password-at, and explains it.
 
-The record has the digests of the last values, and the result of the newest one.
+A value either resets the password or is ignored for a stated cause. The password record stores the
+digests of the recent values and the result of the newest value.
 """
 
 from dataclasses import replace
@@ -36,21 +37,28 @@ _OTHER_WAYS: Final = {
 
 
 def decide_result(facts: LoginFacts) -> ResetResult | None:
-    """Return what the record has to say of the annotation's value, unless that begins a reset."""
+    """Return the result to record for the value of reset-password-at, or None if it is not set.
+
+    The caller must first rule out that the value starts a new reset.
+    """
     result, value, status = facts.reset_result, facts.reset_value, facts.status
     if not value:
         return None
     if facts.sets_once and facts.is_first_password_due:
-        # That password does what a reset would do. A value that was ignored stays ignored.
+        # The pending first password counts as the requested reset. If the value already has a
+        # result, such as having been ignored, keep that result.
         return result or ResetResult.BEGUN
     was_done = status.done_reset == reset_digest(value)
     if result is not None:
-        # A write that lldap carries out late can put the record back to the reset's beginning.
+        # No password is pending, so a reset that is still recorded as BEGUN has ended. It counts as
+        # done if the status says so, because a delayed write to lldap can put BEGUN back into the
+        # record.
         end = ResetResult.DONE if was_done else ResetResult.INTERRUPTED
         return end if result is ResetResult.BEGUN else result
     if was_done and facts.is_reset_undone:
         return ResetResult.UNDONE
-    if value == status.reset_at and facts.has_recorded_reset:  # An earlier release has done it.
+    # An earlier operator release completed this reset without recording a result.
+    if value == status.reset_at and facts.has_recorded_reset:
         return ResetResult.DONE
     refusal = ResetResult.DISABLED if facts.is_disabled else ResetResult.POLICY
     return ResetResult.OLD if facts.sets_once else refusal
@@ -59,9 +67,11 @@ def decide_result(facts: LoginFacts) -> ResetResult | None:
 def with_result(
     record: PasswordRecord, facts: LoginFacts, result: ResetResult | None
 ) -> PasswordRecord:
-    """Return the record with the result of the annotation's value.
+    """Return the password record with the current reset-password-at value and its result added.
 
-    A value moves to the end whenever it is seen, so one that Git keeps putting back stays known.
+    The record keeps only the most recent values, and a value becomes the newest each time it is
+    seen. So an old value that a GitOps tool keeps reapplying is not forgotten, and causes no second
+    reset.
     """
     status, value = facts.status, facts.reset_value
     seen = (status.done_reset, facts.observed_reset, value and reset_digest(value))
@@ -71,12 +81,13 @@ def with_result(
 
 
 def describe_result(facts: LoginFacts, result: ResetResult | None) -> str:
-    """Return why the annotation's value has reset nothing, or nothing if that is not so."""
+    """Return a message on why reset-password-at was ignored, interrupted or undone, or else ""."""
     if result is ResetResult.UNDONE:
         return f"{UNDONE}: run {facts.reset_command()}"
     if result is None or result not in _CAUSES:
         return ""
-    # The advice follows from the account as it is now, so that it works whatever the cause was.
+    # Base the advice on the account's current state rather than on the recorded cause, because the
+    # state may have changed since.
     if facts.is_disabled:
         why = "the account is disabled. Enable the account first"
     elif facts.policy in _OTHER_WAYS:

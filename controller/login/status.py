@@ -1,4 +1,4 @@
-"""The fields of an LldapUser's status that describe its password."""
+"""Gives typed access to the fields of an LldapUser's status that describe its password."""
 
 import re
 from typing import Final, Generic, TypeVar
@@ -12,7 +12,7 @@ T = TypeVar("T")
 
 
 class _Field(Generic[T]):
-    """One field of the status. None stands for a field that is absent."""
+    """A descriptor for one status field. An absent field reads as None, and None removes it."""
 
     def __init__(self, name: str) -> None:
         self.name = name
@@ -29,54 +29,72 @@ class _Field(Generic[T]):
 
 
 class PasswordStatus:
-    """Reads and writes the password's fields in the status that it is given."""
+    """A view of the password fields in an LldapUser's status. Writes change the given dict."""
 
     hash = _Field[str]("passwordHash")
-    """The digest of the Secret's password when it was last proved. None: there is no proof."""
+    """The digest of the Secret's password when it was last verified, or None if unverified."""
     secret = _Field[Object]("passwordSecret")
-    """The version of the Secret at that proof. None: the Secret has to be read again."""
-    date = _Field[str]("passwordModifiedDate")
-    """lldap's date at that proof. None beside a hash: the password has to be proved once more.
+    """The uid and resourceVersion of the Secret when its password was last verified.
 
-    Under InitialOnly it tells a release without the record that the first password was set.
+    None means that the Secret has to be read again.
+    """
+    date = _Field[str]("passwordModifiedDate")
+    """The time of the last password change that lldap reported when the password was verified.
+
+    If it is None while `hash` is set, the password must be verified once more. Under InitialOnly,
+    the field also tells older operator releases, which do not read the password record, that the
+    first password was set.
     """
     revoked_date = _Field[str]("passwordRevokedDate")
-    """lldap's date of the password that locks the account out. None: that is not confirmed."""
+    """The time at which a lock-out replaced the password, or None if no lock-out is confirmed."""
     state = _Field[str]("passwordState")
-    """A PasswordState. None: the object has not seen its account yet."""
+    """A value of PasswordState, or None until the LldapUser has found or created its account."""
     server_key = _Field[str]("passwordServerKey")
-    """The record's `key`. For an account without a record it is only here."""
+    """The fingerprint of lldap's private key when the password was set.
+
+    The password record holds the same value. For an account without a record, this is the only
+    copy.
+    """
     invalid_date = _Field[str]("passwordInvalidDate")
-    """The record's `invalid`. None: no change of lldap's key has made the password useless."""
+    """The date of the password that stopped working because lldap's private key changed.
+
+    None means that the operator has seen no such change.
+    """
     reset_at = _Field[str]("passwordResetAt")
-    """The value of the annotation reset-password-at. None: that reset is not done."""
+    """The value of the annotation reset-password-at once that reset is done, or else None."""
     resets = _Field[Object]("passwordResets")
-    """Digests of that annotation's values, for the case that lldap loses the record."""
+    """The digests of the last handled and the last completed value of reset-password-at.
+
+    They are kept in the status in case lldap loses the password record.
+    """
     replaced_at = _Field[str]("passwordReplacedAt")
-    """When Generate made a new password because the Secret of an earlier object was lost."""
+    """The time at which the policy Generate replaced the password because its Secret was lost.
+
+    None means that this has not happened.
+    """
     binding = _Field[Object]("binding")
-    """The name of the generated Secret. None: the operator keeps no Secret."""
+    """A reference `{"name": ...}` to the generated Secret, or None if there is no such Secret."""
 
     def __init__(self, fields: Object) -> None:
         self.fields = fields
 
     @property
     def generated_secret(self) -> str:
-        """Return the name of the generated Secret, or an empty text."""
+        """The name of the generated Secret, or "" if the status names none."""
         return str((self.binding or {}).get("name", ""))
 
     @property
     def observed_reset(self) -> str | None:
-        """Return the digest of the last value that must not begin a reset."""
+        """The digest of the last handled reset-password-at value, which must not start a reset."""
         return as_word((self.resets or {}).get("observed"))
 
     @property
     def done_reset(self) -> str | None:
-        """Return the digest of the last value that has reset the password."""
+        """The digest of the last reset-password-at value whose reset was completed, or None."""
         return as_word((self.resets or {}).get("done"))
 
     def note_resets(self, *, observed: str | None, done: str | None) -> None:
-        """Write both digests."""
+        """Store the digests of the last handled and the last completed reset-password-at value."""
         digests = {"observed": observed, "done": done}
         self.resets = {name: digest for name, digest in digests.items() if digest} or None
 
@@ -85,25 +103,31 @@ class PasswordStatus:
         return PasswordStatus(dict(self.fields))
 
     def forget_verification(self) -> None:
-        """Stop saying that the Secret's password works."""
+        """Clear the status fields that say that the Secret's password was verified."""
         self.hash = self.secret = None
 
     def keep_by_policy(self, policy: PasswordPolicy) -> None:
-        """Drop the proof that the policy does not keep up, so that Manage never relies on it."""
+        """Clear the verification fields that the policy Ignore or InitialOnly does not maintain.
+
+        Otherwise a later change to the policy Manage could rely on a stale verification.
+        """
         if policy is PasswordPolicy.IGNORE:
             self.date = None
         if policy is PasswordPolicy.IGNORE or (policy is PasswordPolicy.INITIAL_ONLY and self.date):
             self.forget_verification()
 
     def forget_account(self) -> None:
-        """Drop what is said of password and lock-out, which was about another account."""
+        """Clear the password and lock-out fields, because they describe another lldap account."""
         self.hash = self.secret = self.date = self.revoked_date = self.state = None
         self.server_key = self.invalid_date = self.reset_at = self.resets = None
         self.fields.pop(LOST_GROUPS, None)
 
 
 def as_word(text: str | None) -> str | None:
-    """Return a value of the status if it can go into the record without adding words to it."""
+    """Return a status value if it is safe to copy into the password record, or else None.
+
+    The record's fields are separated by spaces, so a value with a space could inject other fields.
+    """
     return text if text and re.fullmatch("[0-9A-Za-z:.+-]{1,64}", text) else None
 
 

@@ -1,7 +1,7 @@
-"""Every way in which the password record goes from one stage to another.
+"""Defines the state machine of the password record, which lists the allowed changes of stage.
 
-The record is written before the call that it describes, so the next reconcile can go on after a
-crash at any point.
+The stages SETTING and REVOKING are written before the password is changed in lldap, so the next
+reconcile can resume after a crash.
 """
 
 import enum
@@ -12,37 +12,57 @@ from controller.login.record import PasswordRecord, Stage
 
 
 class Transition(enum.Enum):
-    """Why the record is written."""
+    """An event that moves the password record from one stage to another."""
 
     BEGIN_RESET = enum.auto()
     SEND_FIRST = enum.auto()
-    VERIFY_FIRST = enum.auto()  # The Secret's password works.
-    INVALIDATE_FIRST = enum.auto()  # The Secret's password has stopped working.
-    GIVE_UP = enum.auto()  # The person may have a password by now.
+    VERIFY_FIRST = enum.auto()
+    """The first password, which is in the Secret, was verified against lldap."""
+    INVALIDATE_FIRST = enum.auto()
+    """The first password, which is in the Secret, has stopped working."""
+    GIVE_UP = enum.auto()
+    """An interrupted first password is abandoned, because the person may have set their own."""
     WITHDRAW_FIRST = enum.auto()
     WITHDRAW_RESET = enum.auto()
-    OVERTAKE_RESET = enum.auto()  # The account has a password that is newer than the record.
-    LOSE_TRACK = enum.auto()  # lldap has begun to show dates, or a failed proof shows nothing.
+    OVERTAKE_RESET = enum.auto()
+    """A pending reset is dropped, because the password was changed after the reset began."""
+    LOSE_TRACK = enum.auto()
+    """The operator can no longer tell whether the person has changed the password.
+
+    Either an upgrade to lldap 0.6.3 has given the password a new date, or the generated password
+    has failed for an unknown cause.
+    """
     MANAGE = enum.auto()
     BEGIN_LOCK_OUT = enum.auto()
     CONFIRM_LOCK_OUT = enum.auto()
-    CLEAR_LOCK_OUT = enum.auto()  # An admin or an earlier release has enabled the account.
-    ENABLE_AS_NEW = enum.auto()  # The account never had a password, and is to get none.
+    CLEAR_LOCK_OUT = enum.auto()
+    """An admin or an earlier operator release has already enabled the locked-out account."""
+    ENABLE_AS_NEW = enum.auto()
+    """The account is enabled. It had no password before its lock-out, and the policy sets none."""
     ENABLE_FOR_FIRST = enum.auto()
-    ENABLE_FOR_RESET = enum.auto()  # A session may have set a password, and may still be open.
+    ENABLE_FOR_RESET = enum.auto()
+    """The account is enabled, and its password is reset.
+
+    The lock-out was interrupted, or a person who was still logged in may have set a password during
+    it. The reset replaces that password and revokes the person's tokens.
+    """
     ENABLE_WITHOUT_PASSWORD = enum.auto()
-    ENABLE_AS_FOUND = enum.auto()  # The password may have outlasted the lock-out.
+    ENABLE_AS_FOUND = enum.auto()
+    """The account is enabled and keeps its current password, which the person may still know."""
 
 
-# None is an account without a record: one that was adopted, or is from an earlier release.
+# In these sets of stages, None stands for an account without a password record. For example, the
+# account was adopted, or an earlier operator release created it.
 _ANY: Final = frozenset({None, *Stage})
 _LOCKED: Final = frozenset({None, Stage.REVOKING, Stage.REVOKED})
 _WITHOUT_FIRST: Final = frozenset(
     {None, Stage.NONE, Stage.DUE, Stage.RESET, Stage.SETTING, Stage.MANAGED, Stage.LOST}
 )
 
-# The operator creates an account at NONE or DUE. A first password that lldap refuses takes the
-# record from SETTING back to what it was.
+# This table maps each transition to the stages in which it is allowed, and to the stage that it
+# leads to. A new account starts at NONE or DUE without a transition. If lldap turns out not to have
+# stored a first password, the record goes from SETTING back to its previous value, also without a
+# transition.
 TRANSITIONS: Final[dict[Transition, tuple[frozenset[Stage | None], Stage]]] = {
     Transition.BEGIN_RESET: (_ANY, Stage.RESET),
     Transition.SEND_FIRST: (_WITHOUT_FIRST, Stage.SETTING),
@@ -71,9 +91,10 @@ TRANSITIONS: Final[dict[Transition, tuple[frozenset[Stage | None], Stage]]] = {
 def advance(
     record: PasswordRecord | None, transition: Transition, *, date: str = "", was: str = ""
 ) -> PasswordRecord:
-    """Return the record after a transition. Its author, its resets and its key stay.
+    """Return the password record after the transition.
 
-    Raises ValueError for a transition that the table lacks, before anything is written.
+    Fields that do not depend on the stage, such as `by`, `resets` and `key`, are kept. Raises
+    ValueError if TRANSITIONS does not allow the transition from the record's stage.
     """
     sources, stage = TRANSITIONS[transition]
     source = record.stage if record else None

@@ -1,4 +1,4 @@
-"""Says what is known of an account's password: in the status, for Ready and in Warnings."""
+"""Reports the state of an account's password in the status, the Ready condition and Warnings."""
 
 import enum
 from typing import Final, NamedTuple
@@ -21,29 +21,39 @@ SESSIONS_REMAIN: Final = {
         "day, unless you restart all replicas"
     ),
 }
-"""What to tell, by the record's word `sessions`."""
+"""The message for each cause that can keep the operator from ending an account's sessions.
+
+The keys are the values of `PasswordRecord.sessions`.
+"""
 
 
 class PasswordSyncState(enum.Enum):
-    """How the password compares with the spec."""
+    """Whether the account's password is in the state that the LldapUser's spec requires."""
 
-    AS_DECLARED = enum.auto()  # For a disabled account this means that the password is revoked.
-    DUE = enum.auto()  # The operator still has to set or prove it.
-    NOT_REVOKED = enum.auto()  # The account is to be disabled, and its password may still work.
-    KEY_CHANGED = enum.auto()  # It is the person's own, from before lldap's key changed.
+    AS_DECLARED = enum.auto()
+    """The password matches the spec. For a disabled account, the lock-out has replaced it."""
+    DUE = enum.auto()
+    """The operator still has to set or verify the password."""
+    NOT_REVOKED = enum.auto()
+    """The account must be locked out, but its password may still work."""
+    KEY_CHANGED = enum.auto()
+    """The person's password no longer works, because lldap's private key has changed."""
 
 
 class PasswordVerdict(NamedTuple):
-    """A standing, and sentences for the Ready message. The note has no final period."""
+    """The state of the password, and text for the message of the Ready condition.
+
+    `note` has no final full stop.
+    """
 
     sync_state: PasswordSyncState
     note: str = ""
     command: str = ""
-    """A sentence with a command, which is left out if it would crowd out a note."""
+    """A sentence that suggests a command. It is omitted if the Ready message has no room."""
 
 
 def derive_status(facts: LoginFacts) -> PasswordStatus:
-    """Return the status with the fields that follow from the record."""
+    """Return a copy of the status, updated with the fields that derive from the password record."""
     status, stage = facts.status.copy(), facts.stage
     status.state = password_state(facts).value
     if not facts.enforces:
@@ -84,7 +94,7 @@ def password_state(facts: LoginFacts) -> PasswordState:
 
 
 def judge_password(facts: LoginFacts) -> PasswordVerdict:
-    """Compare the password with the spec, by the record and the status that was drafted."""
+    """Return whether the password matches the spec, using the password record and the status."""
     status = facts.status
     if facts.is_disabled:
         is_done = facts.is_revoked
@@ -105,7 +115,7 @@ def judge_password(facts: LoginFacts) -> PasswordVerdict:
 
 
 def describe_obstacles(facts: LoginFacts) -> str:
-    """Return sentences for Ready on a reset that was not done, or that could not be done."""
+    """Return text for the Ready message if a password reset had no effect or would fail, or ""."""
     notes = [describe_result(facts, facts.reset_result)]
     if facts.sets_once and facts.is_secret_foreign and not facts.has_generated_secret:
         notes.append(
@@ -116,7 +126,10 @@ def describe_obstacles(facts: LoginFacts) -> str:
 
 
 def why_not_set(facts: LoginFacts) -> str:
-    """Return a Warning if a new spec asks for a first password that the operator dare not set."""
+    """Return a Warning's text if a new spec requests a first password that is not set, or else "".
+
+    The operator sets no first password if the person may already have chosen a password.
+    """
     if not (facts.sets_once and facts.is_new_spec):
         return ""
     is_older = facts.record is None and facts.is_created and facts.stored.date is None
@@ -124,7 +137,7 @@ def why_not_set(facts: LoginFacts) -> str:
 
 
 def key_changed_note(facts: LoginFacts) -> str:
-    """Return what to tell of a person's password after lldap's key has changed."""
+    """Return the message that a change of lldap's private key has invalidated the password."""
     return (
         "The private key of lldap has changed, so a password that was set before no longer works. "
         f"Restore the former key, or set a new password: {_how_to_get_password(facts)}"
@@ -169,8 +182,13 @@ def _how_to_get_password(facts: LoginFacts) -> str:
 
 
 def how_to_generate(facts: LoginFacts) -> str:
-    """Return the steps that get the account a generated password, however late they are taken."""
+    """Return advice on how to get a generated password for the account.
+
+    The advice includes a reset unless the account is known to have no password, because a change to
+    GenerateOnce alone leaves an existing password as it is.
+    """
     message = "set passwordPolicy to GenerateOnce"
-    is_imagined = not facts.user.uuid  # A dry run has not created the account.
+    # A dry run uses a placeholder without a uuid for an account that does not exist yet.
+    is_imagined = not facts.user.uuid
     is_enough = is_imagined or (facts.has_dates and facts.stage in WITHOUT_PASSWORD)
     return message if is_enough else f"{message} and run {facts.reset_command()}"
