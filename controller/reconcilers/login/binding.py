@@ -1,4 +1,4 @@
-"""What a generated Secret holds: a password that nobody typed, and how to log in."""
+"""Builds the contents of a generated Secret: a random password and the LDAP connection details."""
 
 import base64
 import hashlib
@@ -10,9 +10,11 @@ from controller.api.names import BINDING_ENTRIES
 from controller.configuration.settings import Settings
 from controller.harness import Object
 
-_LETTERS = string.ascii_letters + string.digits  # every program, shell and URL takes them as is
+# Letters and digits need no escaping in a shell, a URL or a configuration file.
+_LETTERS = string.ascii_letters + string.digits
 _LENGTH = 32
-_READABLE = "abcdefghjkmnpqrstuvwxyz23456789"  # There is no 0, 1, i, l or o to confuse.
+# This alphabet omits 0, 1, i, l and o, which are easy to confuse.
+_READABLE = "abcdefghjkmnpqrstuvwxyz23456789"
 _DEFAULT_PORTS = {"ldap": 389, "ldaps": 636}
 
 
@@ -31,10 +33,14 @@ def readable_password(strong: str) -> str:
 
 
 def binding_entries(settings: Settings, user_id: str) -> Object:
-    """Return what a program needs in addition to the password. None removes an entry."""
+    """Return the Secret entries, other than the password, that an application needs to log in.
+
+    The values are base64-encoded. A value is None if its setting is missing, which removes that
+    entry when the Secret is patched.
+    """
     server = urlsplit(settings.ldap_url or "")
     port = server.port or _DEFAULT_PORTS.get(server.scheme)
-    # lldap looks for the name as it stands there, without the escapes of other servers.
+    # The username is not escaped, because lldap does not decode escape sequences in a bind DN.
     bind_dn = f"uid={user_id},ou=people,{settings.base_dn}" if settings.base_dn else None
     values = (
         "ldap",
@@ -47,13 +53,14 @@ def binding_entries(settings: Settings, user_id: str) -> Object:
         bind_dn,
     )
     entries = dict(zip(BINDING_ENTRIES, values, strict=True))
+    # Spring Cloud Bindings expects the URL and the base DN under these names.
     entries |= {
         "urls": settings.ldap_url,
         "base": settings.base_dn,
-    }  # as Spring Cloud Bindings has them
+    }
     return {name: value and encode_value(value) for name, value in entries.items()}
 
 
 def encode_value(text: str) -> str:
-    """Encode the text for the data of a Secret."""
+    """Encode the text as base64, for the `data` field of a Secret."""
     return base64.b64encode(text.encode()).decode()

@@ -1,4 +1,4 @@
-"""What the steps for lock-outs and passwords plan."""
+"""Defines the changes that a reconcile can plan for an account's lock-out and password."""
 
 from dataclasses import dataclass
 
@@ -9,13 +9,16 @@ from controller.reconcilers.common.changes import Change
 
 @dataclass(frozen=True, slots=True)
 class ChangeLock(Change):
-    """Lock the account out or enable it."""
+    """A planned change that locks the account out or enables it."""
 
     action: LockAction
 
 
 @dataclass(frozen=True, slots=True)
 class ChangePassword(Change):
-    """Make the password what the policy says. Without an action only records are behind."""
+    """A planned change to the account's password, its password record or its generated Secret.
+
+    If `action` is None, only the status needs an update or a Warning has to be sent.
+    """
 
     action: PasswordAction | None

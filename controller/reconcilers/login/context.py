@@ -1,4 +1,4 @@
-"""What the procedures of this folder use of the reconcile of a user."""
+"""Defines the part of an LldapUser's reconcile state that the password and lock-out code uses."""
 
 from typing import Protocol
 
@@ -11,7 +11,7 @@ from lldap import User
 
 
 class LoginContext(Protocol):
-    """One reconcile of an LldapUser. UserContext implements it."""
+    """The state of one reconcile of an LldapUser. UserContext implements this protocol."""
 
     resource: Resource
     spec: UserSpec
@@ -23,15 +23,18 @@ class LoginContext(Protocol):
 
     @property
     def user(self) -> User:
-        """Return the account as it was read last."""
+        """The lldap account as it was last read."""
 
     @property
     def disabled(self) -> Reason | None:
-        """Return Disabled or Expired, if the account is to have no access."""
+        """The reason Disabled or Expired if the account must be locked out, or else None."""
 
     @property
     def secret(self) -> SecretKey:
-        """Return where the password is. Only Ignore has no such place."""
+        """The name and key of the password's Secret. Do not use it under the policy Ignore."""
 
     def observe(self, entry: User | None) -> None:
-        """Take the account as it was read after a change. Raises ReasonedError if it is gone."""
+        """Replace `user` with the account as it was read after a change.
+
+        Raises ReasonedError if the account no longer exists.
+        """

@@ -1,7 +1,8 @@
-"""InitialOnly and GenerateOnce: the operator sets a first password, and the person then owns it.
+"""Sets an account's first password under the policies InitialOnly and GenerateOnce.
 
-The record in lldap goes from DUE or RESET through SETTING to FIRST. Each stage is written before
-the call that follows it, so the next reconcile can go on after a crash at any point.
+The password record in lldap goes from the stage DUE or RESET through SETTING to FIRST. SETTING is
+written before the password is sent, and FIRST after the password is verified. So the next reconcile
+can resume after a crash at any point.
 """
 
 from contextlib import suppress
@@ -30,9 +31,9 @@ from lldap import LldapError
 
 @dataclass(frozen=True, kw_only=True)
 class FirstPasswords:
-    """Sets first passwords.
+    """Sets the first password of an account, and a new first password after a reset.
 
-    It is thread-safe. The caller holds the account's lock.
+    It is thread-safe. The caller must hold the account's lock.
     """
 
     secret: SecretPasswords
@@ -41,9 +42,10 @@ class FirstPasswords:
     events: EventRecorder
 
     def begin_reset(self, ctx: LoginContext, facts: LoginFacts) -> None:
-        """Record that a new first password is to replace the present one.
+        """Record in lldap that a new first password must replace the current password.
 
-        The Secret comes first, so that a reset which cannot be done leaves nothing behind.
+        The Secret is written or read first. If that fails, no pending reset is left in the password
+        record.
         """
         if _is_generated(ctx):
             self.generated.raise_if_foreign(ctx.resource)
@@ -56,14 +58,20 @@ class FirstPasswords:
         self.secret.write_record(ctx, with_result(record, facts, ResetResult.BEGUN))
 
     def set(self, ctx: LoginContext) -> Outcome | None:
-        """Set the first password, and return what to wait for, if anything."""
+        """Set the first password, or resume an interrupted attempt.
+
+        Return an Outcome if the LldapUser must be requeued to verify the password again, or else
+        None.
+        """
         before = read_record(ctx.user) or PasswordRecord(Stage.DUE)
         is_resumed = before.stage is Stage.SETTING
         is_reset = Stage.RESET in {before.stage, before.was}
         if is_resumed and self._has_lost_secret(ctx, before):
             return self._give_up(ctx)
         if _is_generated(ctx):
-            # A Secret that this object has not written may be left from a namesake, who knows it.
+            # A Secret that this LldapUser has not written may be left over from a deleted account
+            # of the same name. That account's holder knows the password, so generate a new
+            # password.
             is_written = is_resumed or is_reset or PasswordStatus(ctx.resource.status).binding
             self.generated.ensure(ctx, renew=not is_written)
         secret = self.secret.read(ctx)
@@ -97,7 +105,9 @@ class FirstPasswords:
         try:
             self.secret.register(ctx, secret)
         except LldapError:
-            # Without dates, only now can a failed proof show that nothing was registered.
+            # lldap before 0.6.3 reports no password dates, so a later reconcile could not tell
+            # whether this attempt failed or the person changed the password. Check now, and restore
+            # the previous password record if the password was not stored.
             if ctx.user.password_modified_date is None:
                 with suppress(LldapError):
                     if not self.secret.verify(ctx, secret):
@@ -105,28 +115,39 @@ class FirstPasswords:
             raise
 
     def _has_lost_secret(self, ctx: LoginContext, record: PasswordRecord) -> bool:
-        """Return whether the password may be set, and its Secret has been deleted since."""
+        """Return whether an interrupted attempt may have set a password whose Secret is gone."""
         if _is_unchanged(ctx, record) or self.generated.password(ctx):
-            return False  # A generated Secret may still have its former name.
+            # Either the password is unchanged, or a generated Secret still holds it, possibly under
+            # the Secret's former name.
+            return False
         name = ctx.secret.name
         return self.secret.secrets.read(ctx.resource.namespace, name) is None
 
     def _may_register_again(
         self, ctx: LoginContext, record: PasswordRecord, secret: SecretPassword
     ) -> bool:
-        """Return whether a failed proof shows that the account has no password of a person."""
+        """Return whether the first password can be set again without overwriting the person's own.
+
+        That is so if lldap's password date is unchanged, or if the interrupted attempt stored the
+        password with the wrong version of the OPAQUE protocol.
+        """
         return _is_unchanged(ctx, record) or self.secret.passwords.is_misregistered(
             ctx.lldap_name, secret.value
         )
 
     def _give_up(self, ctx: LoginContext) -> Outcome | None:
-        """Leave the password alone: the person may have logged in and changed it meanwhile."""
+        """Abandon an interrupted attempt to set the first password, and send a Warning.
+
+        The person may have logged in and changed the password in the meantime.
+        """
         is_key_accepted = self.secret.check_key(ctx)
         record = advance(read_record(ctx.user), Transition.GIVE_UP)
         if record.result is ResetResult.BEGUN:
             record = replace(record, result=ResetResult.INTERRUPTED)
         self.secret.write_record(ctx, record)
-        if is_key_accepted:  # Otherwise the former key may make the Secret's password work again.
+        # If lldap's private key has changed, keep the Secret, because restoring the former key may
+        # make its password work again.
+        if is_key_accepted:
             self.generated.delete(ctx.resource)
         self.events.warning(
             ctx.resource,

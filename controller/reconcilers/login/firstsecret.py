@@ -1,4 +1,4 @@
-"""GenerateOnce: keeps the Secret as long as its first password works, and deletes it then."""
+"""Keeps the Secret of the policy GenerateOnce while its password works, and then deletes it."""
 
 from dataclasses import dataclass
 
@@ -15,9 +15,9 @@ from controller.telemetry.events import EventReason, EventRecorder
 
 @dataclass(frozen=True, kw_only=True)
 class FirstSecrets:
-    """Looks after the Secret while no first password is due.
+    """Maintains the Secret of the policy GenerateOnce while no first password needs to be set.
 
-    It is thread-safe. The caller holds the account's lock.
+    It is thread-safe. The caller must hold the account's lock.
     """
 
     secret: SecretPasswords
@@ -25,14 +25,16 @@ class FirstSecrets:
     events: EventRecorder
 
     def check(self, ctx: LoginContext, facts: LoginFacts) -> Outcome | None:
-        """Prove the Secret's password, and delete the Secret if that fails."""
+        """Verify the generated Secret's password, and delete the Secret if the password fails."""
         digest = None
         if self._ensure(ctx, facts):
             secret = self.secret.read(ctx)
             if self.secret.is_already_verified(ctx, secret) or self.secret.verify(ctx, secret):
                 return self.secret.note_first(ctx, secret, registered=False)
             if facts.stage is not Stage.OWN and not self.secret.check_key(ctx):
-                return None  # The former key would make the password work again.
+                # lldap's private key has changed. Keep the Secret, because restoring the former key
+                # would make its password work again.
+                return None
             digest = secret.digest
         record, is_edited = decide_failed_verification(facts, digest)
         if record is not None:
@@ -41,12 +43,15 @@ class FirstSecrets:
         return None
 
     def keep(self, ctx: LoginContext, facts: LoginFacts) -> None:
-        """Bring the Secret up to date without a proof."""
+        """Update the generated Secret without verifying its password.
+
+        If the Secret no longer holds a password, delete it.
+        """
         if not self.generated.ensure(ctx, create=False):
             self._delete(ctx, is_edited=facts.stage is Stage.FIRST)
 
     def try_out(self, ctx: LoginContext) -> None:
-        """Send a Warning if a reset could not write its Secret."""
+        """Send a Warning if a future password reset could not write the generated Secret."""
         try:
             self.generated.try_out(ctx)
         except ReasonedError as error:
@@ -54,9 +59,11 @@ class FirstSecrets:
             self.events.warning(ctx.resource, error.reason, message)
 
     def _ensure(self, ctx: LoginContext, facts: LoginFacts) -> bool:
-        """Bring the Secret up to date, and return whether it has a password.
+        """Update the generated Secret, and return whether it holds a password.
 
-        A Secret that cannot get its new name goes all the same once its password does not work.
+        The update can fail, for example if the Secret's new name is taken. If the password has
+        stopped working anyway, return False instead of raising, so that the caller still deletes
+        the Secret.
         """
         try:
             return self.generated.ensure(ctx, create=False)

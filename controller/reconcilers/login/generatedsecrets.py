@@ -34,7 +34,8 @@ from controller.telemetry.events import EventReason, EventRecorder
 from informers import StatusError, StatusKind
 from lldap import Mirror
 
-PASSWORD = "password"  # noqa: S105 - the entry of that name, whatever the object's own key is
+# A generated Secret has the password under this key, even if the spec names another key as well.
+PASSWORD = "password"  # noqa: S105
 TYPE = "servicebinding.io/ldap"
 COMPONENT = "deploy/components/generated-passwords"
 
@@ -48,11 +49,12 @@ _VOID = {**_RELEASED, PASSWORD_REVOKED_ANNOTATION: "true"}
 
 @dataclass(frozen=True, kw_only=True)
 class GeneratedSecrets:
-    """Keeps each generated Secret as long as its password is in use.
+    """Creates, updates and deletes the Secrets that hold generated passwords.
 
-    A password is in its Secret before lldap gets it, so the next reconcile finds it there after a
-    crash. The Secret has no owner reference, because the garbage collector cannot know whether the
-    account stays. Annotations name the account and the Secret itself, which tells it from a copy.
+    A password is written to its Secret before it is set in lldap, so the next reconcile finds it
+    after a crash. The Secret has no owner reference, because the garbage collector would delete it
+    with the LldapUser even if the account is retained. Instead, one annotation names the account.
+    Another repeats the Secret's own name, so that a copy under a different name can be recognised.
 
     It is thread-safe. Methods raise ReasonedError and the API server's errors.
     """
@@ -63,19 +65,24 @@ class GeneratedSecrets:
     mirror: Mirror
     events: EventRecorder
     new_password: Callable[[], str]
-    # These users' Secrets were checked since the start. Settings may have changed before it.
+    # The uids of the LldapUsers whose Secret was checked since the operator started. Each Secret is
+    # checked after a restart, because it contains settings such as the LDAP URL that may have
+    # changed.
     _checked: set[str] = field(default_factory=set)
 
     def is_checked(self, user: Resource) -> bool:
-        """Return whether this process has checked the Secret against its settings."""
+        """Return whether this process has compared the user's Secret with the current settings."""
         return user.uid in self._checked
 
     def may_exist(self, user: Resource) -> bool:
-        """Return whether the status or the cache shows a generated Secret of the user."""
+        """Return whether the status or the informer cache shows a generated Secret for the user."""
         return PasswordStatus(user.status).binding is not None or bool(self._annotated(user))
 
     def is_foreign(self, user: Resource) -> bool:
-        """Return whether the cache shows that the Secret is not the operator's for this account."""
+        """Return whether the spec names an existing Secret that was not generated for this account.
+
+        This reads only the informer cache.
+        """
         accounts = self.cache.secret_accounts(user.namespace, _secret_name(user))
         if accounts is None:
             return self.cache.secret_version(user.namespace, _secret_name(user)) is not None
@@ -87,21 +94,25 @@ class GeneratedSecrets:
         return [secret.name for secret in self._all(user) if not secret.deleting]
 
     def password(self, ctx: LoginContext) -> bytes | None:
-        """Return the password in the account's Secret, under its former name if it has one."""
+        """Return the password in the account's generated Secret, or None if there is no usable one.
+
+        If the Secret is being renamed, the Secret with the former name is read.
+        """
         encoded = _password(next(iter(self._all(ctx.resource)), None), ctx.secret.key)
         return base64.b64decode(encoded) if encoded else None
 
     def forget(self, uid: str) -> None:
-        """Drop what is kept in memory for an object that is gone."""
+        """Drop the in-memory state of a deleted LldapUser."""
         self._checked.discard(uid)
 
-    # --- writing ---------------------------------------------------------------------------
+    # --- Writing Secrets -------------------------------------------------------------------
 
     def ensure(self, ctx: LoginContext, *, create: bool = True, renew: bool = False) -> bool:
-        """Write what the Secret lacks. Under a new name it gets the password of the old one.
+        """Create or update the generated Secret, and return whether it holds a password.
 
-        With `create` off no new password is made, and with `renew` one is made in any case. Return
-        whether there is a password.
+        If the spec names a new Secret, the password moves there from the former Secret. With
+        `create=False`, nothing is written unless a password already exists. With `renew=True`, a
+        new password replaces any existing password.
         """
         user, name, key = ctx.resource, ctx.secret.name, ctx.secret.key
         found, former = self._read(user, name), self._former(user)
@@ -111,7 +122,9 @@ class GeneratedSecrets:
         old = None if renew else _password(source, key)
         if not (old or create):
             return False
-        if found is not None and found.deleting:  # Its password may be that of a deleted account.
+        # Do not reuse a Secret that is being deleted, because its password may belong to a deleted
+        # account.
+        if found is not None and found.deleting:
             raise fail(
                 Reason.DEPENDENCY_NOT_READY,
                 f"Secret {found.key} is being deleted: wait, or check its finalizers. The "
@@ -142,7 +155,10 @@ class GeneratedSecrets:
         return True
 
     def describe_upkeep(self, ctx: LoginContext) -> list[str]:
-        """Say what `ensure` would do to a Secret that has a password, or raise what it would."""
+        """Describe for a dry run how `ensure` would update or rename an existing generated Secret.
+
+        Raises ReasonedError if the Secret's new name is not available.
+        """
         user, name, secrets = ctx.resource, ctx.secret.name, self._all(ctx.resource)
         password = _password(next(iter(secrets), None), ctx.secret.key)
         if password is None:
@@ -154,7 +170,10 @@ class GeneratedSecrets:
         return [f"update Secret {name}"] if data or self._metadata(ctx, secrets[0]) else []
 
     def try_out(self, ctx: LoginContext) -> None:
-        """Raise the ReasonedError that writing a new Secret would end in. Nothing is stored."""
+        """Raise ReasonedError if the generated Secret could not be created.
+
+        The request is a server-side dry run, so nothing is stored.
+        """
         user, name = ctx.resource, ctx.secret.name
         self.raise_if_foreign(user)
         if self._read(user, name) is None:
@@ -169,7 +188,10 @@ class GeneratedSecrets:
         return readable_password(self.new_password()) if is_for_person else self.new_password()
 
     def _metadata(self, ctx: LoginContext, found: Resource | None) -> Object:
-        """Return the labels and annotations that differ. None removes what left the template."""
+        """Return a merge patch for the Secret's labels and annotations.
+
+        A key that was removed from spec.secretTemplate gets the value None, which deletes it.
+        """
         desired: dict[str, Object] = {"labels": {}, "annotations": {}}
         before = found.annotations.get(TEMPLATE_KEYS_ANNOTATION, "") if found else ""
         for part, _, key in (word.partition(":") for word in before.split()):
@@ -212,19 +234,24 @@ class GeneratedSecrets:
             refusal = _refused_error(user, name, error)
         else:
             return
-        raise refusal  # outside of the handler: what the API server said may quote the Secret
+        # Raise outside the `except` block, so that the API server's error is not chained to this
+        # error. Its message may quote the Secret's data.
+        raise refusal
 
     def revoke_password(self, user: Resource) -> None:
-        """Mark the password as void, so that `ensure` makes a new one. Pods can still mount it."""
+        """Annotate the generated Secret as revoked, so that `ensure` generates a new password.
+
+        The Secret is not deleted, so Pods can still mount it.
+        """
         for secret in self._all(user):
             if PASSWORD_REVOKED_ANNOTATION not in secret.annotations:
                 void = {"annotations": {PASSWORD_REVOKED_ANNOTATION: "true"}}
                 self._write(user, secret.name, secret, void, {})
 
-    # --- the end ---------------------------------------------------------------------------
+    # --- Deleting and releasing Secrets ----------------------------------------------------
 
     def delete(self, user: Resource) -> None:
-        """Delete the user's generated Secrets, whoever else names them."""
+        """Delete the account's generated Secrets, even if another LldapUser refers to them."""
         for secret in self._all(user):
             if not secret.deleting:
                 self._delete(user, secret)
@@ -246,14 +273,21 @@ class GeneratedSecrets:
             self.events.normal(user, EventReason.SECRET_DELETED, f"Secret {secret.key} was deleted")
 
     def release(self, user: Resource) -> None:
-        """Leave the account's Secrets to whoever keeps them from now on."""
+        """Stop managing the account's generated Secrets, without deleting them.
+
+        This removes the annotations that tie each Secret to the account.
+        """
         PasswordStatus(user.status).binding = None
         for name in self._annotated(user):
             if (secret := self._read(user, name)) is not None and self._is_original(user, secret):
                 self._try_patch(secret, {"annotations": _RELEASED})
 
     def remove_owner_references(self, user: Resource) -> None:
-        """Remove the owner references of version 0.1.0, which would delete the Secret."""
+        """Remove the owner references that operator release 0.1.0 put on generated Secrets.
+
+        Otherwise the garbage collector would delete the Secret with the LldapUser, even if the
+        account is retained.
+        """
         for name in self.cache.generated_secrets(user.uid):
             secret = self._read(user, name)
             if secret is None or not user_owners(secret.metadata):
@@ -280,7 +314,7 @@ class GeneratedSecrets:
             return error.kind is StatusKind.NOT_FOUND
         return True
 
-    # --- whose it is -----------------------------------------------------------------------
+    # --- Finding the Secrets that belong to an account -------------------------------------
 
     def _account(self, user: Resource) -> str:
         return f"{self.settings.instance}/{lldap_name_of(user)}"
@@ -293,7 +327,11 @@ class GeneratedSecrets:
         return None if found is None else Resource(found)
 
     def _former(self, user: Resource) -> list[Resource]:
-        """Return the account's Secrets under other names. The status knows one before the cache."""
+        """Return the account's generated Secrets whose names differ from the name in the spec.
+
+        The name in the status is tried too, because the informer cache may not have that Secret
+        yet.
+        """
         names = sorted({*self._annotated(user), _recorded_name(user)} - {"", _secret_name(user)})
         found = (self._read(user, name) for name in names)
         return [secret for secret in found if secret and self._is_original(user, secret)]
@@ -310,15 +348,16 @@ class GeneratedSecrets:
         )
 
     def _is_original(self, user: Resource, secret: Resource) -> bool:
-        """Return whether the operator wrote this very Secret for the account."""
+        """Return whether the operator wrote this Secret for the account, and it is not a copy."""
         if not self._is_current(user, secret) or _is_copy(secret):
             return False
-        # An earlier release did not write the name, so only the object can vouch for the Secret.
+        # Earlier operator releases did not annotate a Secret with its own name. Such a Secret
+        # counts as the original only if the LldapUser's spec or status names it.
         is_named = secret.name in {_secret_name(user), _recorded_name(user)}
         return is_named or SECRET_NAME_ANNOTATION in secret.annotations
 
     def _is_own(self, user: Resource, secret: Resource) -> bool:
-        """Return whether the Secret that the spec names was made for this account."""
+        """Return whether the Secret that the spec names was generated for this account."""
         if ACCOUNT_ANNOTATION in secret.annotations:
             return self._is_current(user, secret)
         if secret.owners:
@@ -336,13 +375,13 @@ class GeneratedSecrets:
         ]
 
     def raise_if_foreign(self, user: Resource) -> None:
-        """Raise the ReasonedError of `ensure` if the Secret is not the user's to write."""
+        """Raise ReasonedError if this account may not use the Secret that the spec names."""
         found = self._read(user, _secret_name(user))
         if found is None or not self._is_own(user, found):
             self._raise_if_unavailable(user, _secret_name(user), found)
 
     def _raise_if_unavailable(self, user: Resource, name: str, found: Resource | None) -> None:
-        """Raise ReasonedError unless the Secret is missing and no other user comes first."""
+        """Raise ReasonedError if the Secret exists, or another LldapUser has priority for it."""
         where = f"Secret {user.namespace}/{name}"
         if found and any(each["name"] == user.name for each in user_owners(found.metadata)):
             raise fail(
@@ -350,7 +389,8 @@ class GeneratedSecrets:
                 f"{where} belongs to an earlier {user.kind} {user.name} and is about to be "
                 "deleted with it: wait, or delete it. The operator then writes a new one",
             )
-        # Who wrote the password themselves comes first.
+        # If several LldapUsers name this Secret, an LldapUser that only reads its password from the
+        # Secret has priority over one that would generate the Secret.
         first = rank_candidates(
             [user, *self._other_users(user, name)], lambda r: not _generates(r)
         )[0]

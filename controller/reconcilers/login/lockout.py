@@ -1,4 +1,8 @@
-"""Takes the password, the e-mail address and the sessions from an account, and enables it again."""
+"""Locks accounts out, and enables them again.
+
+lldap cannot disable an account. So a lock-out replaces the password with a random value, replaces
+the e-mail address with a placeholder, and revokes the account's tokens.
+"""
 
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
@@ -33,11 +37,17 @@ from controller.reconcilers.login.sessions import Sessions
 from controller.telemetry.events import EventReason, EventRecorder
 from lldap import ConstraintViolation, Unclassified, User
 
-_ABANDONED_SECONDS = 3600.0  # Its account was deleted or enabled before the confirmation.
+# A lock-out that is still unconfirmed after this time is dropped from memory. That happens if the
+# account was deleted or enabled before the confirmation.
+_ABANDONED_SECONDS = 3600.0
 
 
 class _Unconfirmed(NamedTuple):
-    """A lock-out that waits for the end of its second."""
+    """A lock-out whose random password must be verified again after one second.
+
+    If lldap stores dates in whole seconds, a password change within the same second as the lock-out
+    would not show in the password date.
+    """
 
     password: bytes
     date: str
@@ -50,7 +60,10 @@ class _Unconfirmed(NamedTuple):
 
 @dataclass(frozen=True, kw_only=True)
 class LockOuts:
-    """Locks accounts out. It is thread-safe, and the caller holds the account's lock."""
+    """Locks accounts out and enables them again.
+
+    It is thread-safe. The caller must hold the account's lock.
+    """
 
     directory: LiveDirectory
     observer: LoginObserver
@@ -60,12 +73,19 @@ class LockOuts:
     status: StatusWriter
     events: EventRecorder
     clock: Clock
-    _unconfirmed: dict[str, _Unconfirmed] = field(default_factory=dict)  # By the account's uuid.
+    # The lock-outs that still need to be confirmed, keyed by the account's uuid.
+    _unconfirmed: dict[str, _Unconfirmed] = field(default_factory=dict)
 
     def disable(self, ctx: LoginContext, facts: LoginFacts) -> Outcome | None:
-        """Lock the account of an object out, and return what to wait for, if anything."""
+        """Lock out the account of a disabled or expired LldapUser.
+
+        Return an Outcome that requeues the LldapUser if the lock-out is not confirmed yet or the
+        account is still in a group. Otherwise return None.
+        """
         resource = ctx.resource
-        self.raise_if_changed(resource)  # Nothing brings a person's password back.
+        # Replacing the password cannot be undone, so first check with the API server that the
+        # cached LldapUser is not stale.
+        self.raise_if_changed(resource)
         record = revoking_record(facts)
         self._forget_password(ctx, facts, record)
         failures = Failures()
@@ -80,7 +100,8 @@ class LockOuts:
             PasswordStatus(resource.status).revoked_date = password_date(ctx.user)
             message = f"{ctx.label} was disabled in lldap"
             self.events.normal(resource, EventReason.DISABLED, message)
-            if not facts.is_revoked:  # A lock-out that each resync repeats warns once.
+            # With lldap before 0.6.3, each resync repeats the lock-out. Warn only the first time.
+            if not facts.is_revoked:
                 self.warn_of_sessions(resource, ctx.user)
         if not is_done or self.directory.mirror.groups_of(ctx.lldap_name):
             message = f"{ctx.label} is being disabled; it is checked once more"
@@ -88,21 +109,26 @@ class LockOuts:
         return None
 
     def lock_out(self, user: User) -> bool:
-        """Lock out an account that has no object. Its groups are the caller's business.
+        """Lock out an account that has no LldapUser, and return whether the lock-out is confirmed.
 
-        Return whether lldap has confirmed it; if not, call again after a second with the account
-        as it is then. The cache shows the result. Raises ReasonedError and the errors of lldap.
+        If the result is False, call again after a second with the account's latest state. The lldap
+        cache (`Mirror`) is updated with the changes. The caller must remove the account from its
+        groups. Raises ReasonedError and the errors of lldap.
         """
         record = revoking_record(LoginFacts.without_object(user))
         return self._lock_out(user, record, by=record.by)
 
     def warn_of_sessions(self, told: Resource, user: User) -> None:
-        """Send a Warning if the record says that the lock-out has left sessions open."""
+        """Send a Warning if the password record says that the lock-out left sessions open."""
         if record := read_record(user):
             self.sessions.warn(told, f"user {user.id} was locked out", record.sessions)
 
     def enable(self, ctx: LoginContext, facts: LoginFacts, action: Enable) -> None:
-        """Send the Warning and write the record. The steps that follow restore the rest."""
+        """Warn that the account is enabled again, and update its password record.
+
+        Later steps of the reconcile restore the e-mail address and the groups, and set any
+        password.
+        """
         resource, advice = ctx.resource, "set spec.disabled"
         if resource.generation > 1:
             cause = "a tool such as Flux may have undone a change made with kubectl"
@@ -126,7 +152,11 @@ class LockOuts:
         ctx.observe(write_record(self.directory, ctx.user, record))
 
     def _lock_out(self, user: User, record: PasswordRecord, *, by: str) -> bool:
-        """Record `by` last, because it tells that object that no former password works."""
+        """Replace the e-mail address and password, and return whether the lock-out is confirmed.
+
+        The LldapUser uid `by` goes into the password record only in the final write. That field
+        tells the LldapUser that the password of a previous holder no longer works.
+        """
         waiting = self._unconfirmed.get(user.uuid)
         if waiting is not None and self.clock.monotonic() < waiting.confirm_at:
             return False
@@ -137,23 +167,28 @@ class LockOuts:
             and self.sessions.passwords.has_password(user.id, waiting.password)
         ):
             return self._record_revoked(user, replace(record, by=by, sessions=waiting.sessions))
-        # No failure keeps the password alive. The address goes before the password, because
-        # "Forgot password" would undo the rest.
+        # Errors of the first two writes are deferred, so that the password is replaced even if they
+        # fail. The e-mail address is replaced before the password, because otherwise the person
+        # could use "Forgot password" to get back in.
         failures, password = Failures(), strong_password().encode()
         with failures.deferred():
             user = self._record_revoking(user, record)
         with failures.deferred():
             self._replace_address(user)
         locked, sessions = self.sessions.lock_out(user, password)
-        with failures.deferred():  # Without the record, this password would pass for the person's.
+        # Write the password record again in case the first write failed. Without the record, the
+        # random password would later be mistaken for a password that the person chose.
+        with failures.deferred():
             self._record_revoking(user, record)
-        # A session may have acted before it was ended.
+        # Read the account again, because a person who was logged in may have changed the password
+        # or the e-mail address before the session was ended.
         now = self.directory.read_user(user.id, report=False)
         failures.raise_first()
         if locked is None or now is None or not _is_as_left(now, password_date(locked)):
             return False
         if now.password_modified_date and has_whole_seconds(self.directory.mirror, now):
-            # A password that a session sets within this second would have the same date.
+            # lldap stores dates in whole seconds here, so a password that the person sets within
+            # this second would have the same date. Verify the random password again after a second.
             confirm_at = self.clock.monotonic() + 1.0
             for uuid, each in list(self._unconfirmed.items()):
                 if each.confirm_at < confirm_at - _ABANDONED_SECONDS:
@@ -178,7 +213,12 @@ class LockOuts:
     def _forget_password(
         self, ctx: LoginContext, facts: LoginFacts, record: PasswordRecord
     ) -> None:
-        """Make sure that after a crash no status vouches for the old password or lock-out."""
+        """Remove the verified password and the confirmed lock-out from the LldapUser's status.
+
+        If the stored status would become wrong, it is saved before the lock-out begins. Otherwise,
+        after a crash, it could still say that the old password works or that the lock-out is
+        complete.
+        """
         resource = ctx.resource
         is_precaution = facts.is_revoked and facts.has_disabled_address
         status, stored = PasswordStatus(resource.status), PasswordStatus(resource.recorded)
@@ -196,7 +236,9 @@ class LockOuts:
             return
         try:
             self.directory.update(user, Update({"email": disabled_address(user.id)}))
-        except (ConstraintViolation, Unclassified):  # Anybody can take an address that is foreseen.
+        # The usual placeholder address is predictable, so another account may have taken it. Use a
+        # random address instead.
+        except (ConstraintViolation, Unclassified):
             self.directory.update(user, Update({"email": disabled_address(strong_password())}))
 
 

@@ -1,4 +1,8 @@
-"""The steps for a user's lock-out and password: gather the facts, decide, run one procedure."""
+"""Provides the lock-out and password steps of an LldapUser's reconcile.
+
+Each step gathers the facts, gets a decision from `controller.login`, and calls the class that
+carries out the resulting action.
+"""
 
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
@@ -45,11 +49,11 @@ from controller.telemetry.events import EventReason, EventRecorder
 
 @dataclass(frozen=True, kw_only=True)
 class Logins:
-    """Owns the passwords, lock-outs and generated Secrets of all accounts.
+    """Plans and applies changes to the passwords, lock-outs and generated Secrets of accounts.
 
     It is thread-safe as long as each object is reconciled by one thread at a time. The caller of an
-    `apply` method holds the account's lock, and has read the account under it. These methods raise
-    ReasonedError and the errors of lldap and of the API server.
+    `apply` method must hold the account's lock, and must have read the account while holding it.
+    These methods raise ReasonedError and the errors of lldap and of the API server.
     """
 
     observer: LoginObserver
@@ -64,23 +68,27 @@ class Logins:
     events: EventRecorder
 
     def forget(self, uid: str) -> None:
-        """Drop what is kept in memory for an object that is gone."""
+        """Drop the in-memory state of a deleted LldapUser."""
         self.observer.forget(uid)
         self.generated.forget(uid)
 
     def initial_record(self, ctx: LoginContext) -> PasswordRecord:
-        """Return the record of an account that is created now."""
+        """Return the password record for an account that is about to be created."""
         key, now = self.observer.directory.server_key.current, ctx.cache_view.now.timestamp()
         return initial_record(ctx.spec.password_policy, ctx.resource.uid, key, int(now))
 
     def complete_preview(self, ctx: LoginContext, changes: Sequence[Change]) -> Preview:
-        """Complete the changes of a dry run by reading the Secret."""
+        """Refine the planned changes of a dry run by reading the password's Secret."""
         return self.preview.complete(ctx, self.observer.facts(ctx), changes)
 
-    # --- the lock-out ------------------------------------------------------------------------
+    # --- Locking out and enabling accounts ---------------------------------------------------
 
     def plan_lock_out(self, ctx: LoginContext) -> list[ChangeLock]:
-        """Return the lock-out if one is needed. Raises ProtectedAccount if it is not allowed."""
+        """Return the change that locks the account out, or an empty list if none is needed.
+
+        Raises ReasonedError with the reason ProtectedAccount if this LldapUser may not change the
+        account.
+        """
         if not ctx.disabled or (action := decide_lock(self.observer.facts(ctx))) is None:
             return []
         raise_if_protected(ctx.cache_view, ctx.resource.namespace, ctx.user)
@@ -88,7 +96,7 @@ class Logins:
         return [ChangeLock(description, action)]
 
     def plan_enabling(self, ctx: LoginContext) -> list[Change]:
-        """Return what happens if the account is enabled and was not before."""
+        """Return the changes that enable a locked-out account whose LldapUser is not disabled."""
         if ctx.disabled or not (may_be_locked_out(ctx.user) or has_disabled_address(ctx.user)):
             return []
         facts = self.observer.facts(ctx)
@@ -103,7 +111,10 @@ class Logins:
         return changes
 
     def apply_lock(self, ctx: LoginContext, changes: Sequence[Change]) -> Outcome | None:
-        """Lock the account out or enable it, and return what to wait for, if anything."""
+        """Lock the account out or enable it.
+
+        Return an Outcome if the LldapUser must be requeued to confirm the lock-out, or else None.
+        """
         (action,) = (each.action for each in changes if isinstance(each, ChangeLock))
         facts = self.observer.facts(ctx)
         match action:
@@ -119,12 +130,17 @@ class Logins:
                 self.lock_outs.clear(ctx, facts)
         return None
 
-    # --- the password ------------------------------------------------------------------------
+    # --- Setting and verifying passwords -----------------------------------------------------
 
     def plan_password(self, ctx: LoginContext) -> list[ChangePassword]:
-        """Return what has to be done. Raises ProtectedAccount if it may not be done."""
+        """Return the changes that the account's password, password record and Secret need.
+
+        Raises ReasonedError with the reason ProtectedAccount if a first password is due but this
+        LldapUser may not change the account.
+        """
         facts = self.observer.facts(ctx)
-        if ctx.created and facts.record is None:  # A dry run only imagines the account.
+        # A dry run does not create the account, so assume the password record that it would get.
+        if ctx.created and facts.record is None:
             facts = facts.with_record(self.initial_record(ctx))
         actions, facts = plan_password(facts)
         if any(isinstance(each, SetFirst) for each in actions):
@@ -135,9 +151,11 @@ class Logins:
         return [ChangePassword("", None)] if is_behind or why_not_set(facts) else []
 
     def apply_password(self, ctx: LoginContext, _planned: Sequence[Change]) -> Outcome | None:
-        """Make the password what the policy says, and return what to wait for, if anything.
+        """Bring the account's password in line with spec.passwordPolicy.
 
-        It decides anew after each action, because only lldap knows the result of FollowKey.
+        Return an Outcome if the LldapUser must be requeued to verify the password again, or else
+        None. The planned changes are ignored and each decision is made with fresh facts, because
+        the result of FollowKey depends on lldap's response.
         """
         outcome, facts = None, self.observer.facts(ctx)
         try:

@@ -1,4 +1,4 @@
-"""Manage and Generate: the operator keeps the password equal to the Secret."""
+"""Keeps an account's password equal to its Secret under the policies Manage and Generate."""
 
 from dataclasses import dataclass
 
@@ -24,7 +24,10 @@ _AWAITING_FIRST = frozenset({Stage.NONE, Stage.DUE, Stage.RESET, Stage.SETTING, 
 
 @dataclass(frozen=True, kw_only=True)
 class ManagedPasswords:
-    """Carries Enforce out. It is thread-safe, and the caller holds the account's lock."""
+    """Keeps an account's password equal to the password in its Secret.
+
+    It is thread-safe. The caller must hold the account's lock.
+    """
 
     secret: SecretPasswords
     generated: GeneratedSecrets
@@ -32,7 +35,11 @@ class ManagedPasswords:
     queues: Queues
 
     def enforce(self, ctx: LoginContext, facts: LoginFacts) -> Outcome | None:
-        """Prove the password and set it if it differs. Return what to wait for, if anything."""
+        """Verify the Secret's password against lldap, and set it if lldap has another password.
+
+        Return an Outcome if the LldapUser must be requeued to verify the password again, or else
+        None.
+        """
         resource = ctx.resource
         if facts.policy is PasswordPolicy.GENERATE:
             self.generated.ensure(ctx)
@@ -53,11 +60,15 @@ class ManagedPasswords:
                 and facts.stage is Stage.MANAGED
             ):
                 self._report_lost_secret(ctx)
-            # After a change of lldap's key the password fails although nobody has set one.
+            # If the password date is unchanged, the password failed for another cause, such as a
+            # change of lldap's private key. Do not report that as a password that was set in lldap.
             if is_drift and not (facts.has_dates and facts.has_date(facts.stored.date)):
                 ctx.drift.undid(UndoneType.PASSWORD_SET)
         if was_waiting and ctx.user.email != ctx.spec.email:
-            return None  # "Forgot password" still reaches the former holder, so the wait goes on.
+            # The adopted account still has its previous holder's e-mail address, so that person
+            # could use "Forgot password". Do not record the new password yet, because that would
+            # let the account join groups.
+            return None
         record = read_record(ctx.user)
         if was_waiting or record is not None:
             self.secret.write_verified(ctx, advance(record, Transition.MANAGE))
@@ -77,7 +88,10 @@ class ManagedPasswords:
         )
 
     def _enqueue_waiting(self, ctx: LoginContext) -> None:
-        """Queue the objects that may have waited for the new password to add the account."""
+        """Enqueue the LldapMemberships and LldapGroups that may be waiting to add the account.
+
+        An adopted account is not added to groups until its password has been replaced.
+        """
         for each in self.cache.memberships_of_user(ctx.lldap_name):
             self.queues.add(each.kind, each.key, PRIORITY_CHANGED, overtake=False)
         enqueue_waiting_groups(self.queues, self.cache, ctx.cache_view.mirror, ctx.lldap_name)

@@ -1,4 +1,4 @@
-"""Gathers the facts about a login from the object, the caches and this process's memory."""
+"""Gathers LoginFacts from the LldapUser, the operator's caches and its in-memory state."""
 
 from dataclasses import dataclass, field
 from datetime import datetime
@@ -20,20 +20,26 @@ from controller.reconcilers.login.context import LoginContext
 from controller.reconcilers.login.generatedsecrets import GeneratedSecrets
 from lldap import User
 
-# The first read of lldap after a start counts as no resync, because all proofs would come at once.
+# The number of the first full read of lldap after the operator starts. That read does not count as
+# a resync, because otherwise each restart would verify all passwords at once.
 _FIRST_READ = 1
 
 
 def is_new_spec(resource: Resource) -> bool:
-    """Return whether no reconcile has acted on this generation. A dry run only observes one."""
+    """Return whether no reconcile has acted on this generation of the object yet.
+
+    A dry run sets status.observedGeneration without acting, so it does not count.
+    """
     was_dry_run = ready_of(resource.recorded).get("reason") == Reason.DRY_RUN
     return was_dry_run or resource.recorded.get("observedGeneration") != resource.generation
 
 
 def _assumed_verification(resource: Resource) -> int:
-    """Return the resync that a proof of an earlier process counts for.
+    """Return the resync number to assume for a password that this process has not verified yet.
 
-    That process kept the proof fresh only if it had verified the object as it is now.
+    With lldap before 0.6.3, passwords are verified again at each resync. If the status shows that
+    the current spec was verified, the previous operator process is trusted until the next resync.
+    Otherwise the result is 0, so the password is verified at once.
     """
     is_verified = ready_of(resource.recorded).get("reason") == Reason.VERIFIED
     return _FIRST_READ if is_verified and not is_new_spec(resource) else 0
@@ -41,21 +47,22 @@ def _assumed_verification(resource: Resource) -> int:
 
 @dataclass(frozen=True, kw_only=True)
 class LoginObserver:
-    """Gathers LoginFacts without a call. It is thread-safe."""
+    """Gathers LoginFacts without calling lldap or the API server. It is thread-safe."""
 
     directory: LiveDirectory
     cache: Cache
     generated: GeneratedSecrets
     clock: Clock
-    # By the object's uid, this has the resync in which the password was last proved.
+    # Maps an LldapUser's uid to the number of the resync in which its password was last verified.
     _verified_at: dict[str, int] = field(default_factory=dict)
-    # For the present resync alone, this has the uuids of the accounts that were locked out in it.
+    # Maps the number of the current resync to the uuids of the accounts locked out during it.
     _locked_in: dict[int, set[str]] = field(default_factory=dict)
-    # By the object's uid, this has a password's date in whole seconds, and when it was first seen.
+    # Maps an LldapUser's uid to its password date and the time at which the operator first saw that
+    # date. It is used only if lldap stores dates in whole seconds.
     _dates: dict[str, tuple[str, datetime]] = field(default_factory=dict)
 
     def facts(self, ctx: LoginContext) -> LoginFacts:
-        """Return the facts as they are now."""
+        """Return the current facts about the LldapUser, its account and its Secret."""
         resource, user, policy = ctx.resource, ctx.user, ctx.spec.password_policy
         resync, version = self.directory.mirror.generation, None
         if policy is not PasswordPolicy.IGNORE:
@@ -92,35 +99,44 @@ class LoginObserver:
         )
 
     def note_verification(self, uid: str) -> None:
-        """Remember that the password was proved in this resync."""
+        """Remember that the LldapUser's password was verified during the current resync period."""
         self._verified_at[uid] = self.directory.mirror.generation
 
     def note_date(self, ctx: LoginContext) -> None:
-        """Remember when the password's date was first seen."""
+        """Remember when the operator first saw the account's current password date."""
         uid, date = ctx.resource.uid, password_date(ctx.user)
         if uid not in self._dates or self._dates[uid][0] != date:
             self._dates[uid] = date, self.clock.now()
 
     def is_date_over(self, ctx: LoginContext) -> bool:
-        """Return whether the password's date was seen a second before this reconcile began."""
+        """Return whether the password date was first seen a second or more before this reconcile.
+
+        After that second, any further password change gets a different date, even if lldap stores
+        whole seconds.
+        """
         began = ctx.cache_view.now
         date, seen_at = self._dates.get(ctx.resource.uid, ("", began))
-        # A clock that was put back must not hold the object up.
+        # Use the absolute difference, so that the LldapUser does not keep waiting if the system
+        # clock was set back.
         return date == password_date(ctx.user) and abs((began - seen_at).total_seconds()) >= 1
 
     def note_lock_out(self, user: User) -> None:
-        """Remember that the password was revoked in this resync."""
+        """Remember that the account was locked out during the current resync period."""
         resync = self.directory.mirror.generation
         self._locked_in.setdefault(resync, set()).add(user.uuid)
         for earlier in [each for each in list(self._locked_in) if each < resync]:
             self._locked_in.pop(earlier, None)
 
     def is_locked_since_resync(self, user: User) -> bool:
-        """Tell whether the password was revoked in this resync, for an object or by the bin."""
+        """Return whether the account was locked out since the last resync of lldap.
+
+        Lock-outs by the recycle bin count too. Until the first resync after the operator starts,
+        the result is True for every account, so that a restart does not repeat all lock-outs.
+        """
         resync = self.directory.mirror.generation
         return resync <= _FIRST_READ or user.uuid in self._locked_in.get(resync, ())
 
     def forget(self, uid: str) -> None:
-        """Drop what is kept in memory for an object that is gone."""
+        """Drop the in-memory state of a deleted LldapUser."""
         self._verified_at.pop(uid, None)
         self._dates.pop(uid, None)

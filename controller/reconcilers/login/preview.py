@@ -1,4 +1,4 @@
-"""Completes a dry run with what only the Secret and a proof can tell."""
+"""Refines the plan of a dry run by reading the password's Secret and verifying the password."""
 
 from collections.abc import Sequence
 from contextlib import suppress
@@ -25,7 +25,7 @@ GENERATING_DESCRIPTION: Final = "make a new password and its Secret"
 
 
 class Preview(NamedTuple):
-    """The changes of a dry run, and whether the step for the password would fail."""
+    """The changes that a dry run reports, and whether the password step would fail."""
 
     changes: list[Change]
     fails: bool = False
@@ -33,13 +33,19 @@ class Preview(NamedTuple):
 
 @dataclass(frozen=True, kw_only=True)
 class LoginPreview:
-    """Reads and proves, and changes nothing. It is thread-safe."""
+    """Predicts the result of the password step for a dry run.
+
+    It reads Secrets and verifies passwords, but changes nothing. It is thread-safe.
+    """
 
     secret: SecretPasswords
     generated: GeneratedSecrets
 
     def complete(self, ctx: LoginContext, facts: LoginFacts, changes: Sequence[Change]) -> Preview:
-        """Add what becomes of a generated Secret, or the failure that the password would end in."""
+        """Return the planned changes, extended by what would happen to the generated Secret.
+
+        If the password step would fail, its error replaces the planned change of the password.
+        """
         passwords = [each for each in changes if isinstance(each, ChangePassword)]
         actions = [each.action for each in passwords]
         planned = [each for each in passwords if isinstance(each.action, Enforce | SetFirst)]
@@ -65,7 +71,11 @@ class LoginPreview:
         return Preview([*changes, *map(Change, upkeep)])
 
     def check_secret(self, ctx: LoginContext) -> None:
-        """Raise ReasonedError if no password could be read from the Secret or written into it."""
+        """Raise ReasonedError if the password's Secret is not usable under the LldapUser's policy.
+
+        A Secret that the operator generates must be available to this account. Any other Secret
+        must hold a valid password.
+        """
         if ctx.spec.password_policy in GENERATING:
             self.generated.raise_if_foreign(ctx.resource)
         else:
@@ -99,7 +109,7 @@ class LoginPreview:
         return not is_changed and self.secret.works(ctx, password)
 
     def _raise_if_protected(self, ctx: LoginContext) -> None:
-        """Raise ProtectedAccount if the password differs from the Secret and may not be set."""
+        """Fail with ProtectedAccount if the password differs and the LldapUser may not set it."""
         namespace = ctx.resource.namespace
         if protecting_groups(ctx.cache_view, namespace, ctx.user):
             with suppress(ReasonedError):
@@ -109,7 +119,11 @@ class LoginPreview:
 
 
 def describe_with_warnings(changes: list[Change]) -> list[str]:
-    """Describe the changes and then the text of the Warnings, unless that crowds out a change."""
+    """Return the lines of a dry run's plan, followed by the full text of the password Warnings.
+
+    If that would exceed the size limit of a condition's message, the Warnings are listed by their
+    reason only.
+    """
     others, warnings = list[Change](), list[str]()
     for change in changes:
         if isinstance(change, ChangePassword) and isinstance(change.action, Amend | ReportUndone):

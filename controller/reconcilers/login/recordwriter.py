@@ -8,9 +8,9 @@ from lldap import User
 
 
 def write_record(directory: LiveDirectory, user: User, record: PasswordRecord) -> User:
-    """Write the record unless lldap has it, and return the account with it.
+    """Write the password record to lldap if it has changed, and return the updated account.
 
-    The caller holds the account's lock.
+    The caller must hold the account's lock.
     """
     record = record.for_account(user)
     if read_record(user) == record:

@@ -1,4 +1,7 @@
-"""Reads the password in a user's Secret, proves it, registers it, and notes that in the status."""
+"""Reads the password in an LldapUser's Secret, and verifies or sets it in lldap.
+
+The result is stored in the password record and in the LldapUser's status.
+"""
 
 import base64
 from dataclasses import dataclass, replace
@@ -32,12 +35,17 @@ from controller.telemetry.events import EventReason
 from lldap import Mirror, User
 from lldap.passwords import PasswordRejected, Passwords, check_password, password_warnings
 
-SECOND = 1.1  # The margin is for timers that fire early.
+# The delay in seconds before a password is verified again. It must be at least one second, and has
+# a margin because timers can fire early.
+SECOND = 1.1
 
 
 @dataclass(frozen=True, slots=True, repr=False)
 class SecretPassword:
-    """A password as it was read just now, with its digest. It is never kept or shown."""
+    """A password that was just read from a Secret, with its digest and the Secret's version.
+
+    Do not cache or log the value.
+    """
 
     value: bytes
     digest: str
@@ -46,9 +54,9 @@ class SecretPassword:
 
 @dataclass(frozen=True, kw_only=True)
 class SecretPasswords:
-    """Compares the password in a Secret with lldap's, and sets it.
+    """Verifies the password in a Secret against lldap, and sets it there.
 
-    It is thread-safe. The caller holds the account's lock. Methods raise ReasonedError and the
+    It is thread-safe. The caller must hold the account's lock. Methods raise ReasonedError and the
     errors of lldap and of the API server.
     """
 
@@ -60,7 +68,11 @@ class SecretPasswords:
     telemetry: Telemetry
 
     def read(self, ctx: LoginContext) -> SecretPassword:
-        """Read the password. Raises ReasonedError for every way in which there is none."""
+        """Read the password from the LldapUser's Secret.
+
+        Raises ReasonedError if the Secret or its key is missing, or if the value is not a valid
+        password.
+        """
         reference, resource = ctx.secret, ctx.resource
         name = f"Secret {resource.namespace}/{reference.name}"
         found = self.secrets.read(resource.namespace, reference.name)
@@ -87,12 +99,12 @@ class SecretPasswords:
         return SecretPassword(value, self.signer.password_hash(resource.uid, value), version)
 
     def is_already_verified(self, ctx: LoginContext, secret: SecretPassword) -> bool:
-        """Return whether the status has a proof of this value that still holds."""
+        """Return whether the status shows a verification of this password that still holds."""
         facts = self.observer.facts(ctx)
         return secret.digest == facts.status.hash and facts.is_recently_verified
 
     def verify(self, ctx: LoginContext, secret: SecretPassword) -> bool:
-        """Ask lldap whether the account can log in with the password."""
+        """Return whether the account can log in to lldap with the password."""
         result = "error"
         try:
             holds = self.passwords.has_password(ctx.lldap_name, secret.value)
@@ -102,20 +114,25 @@ class SecretPasswords:
         return holds
 
     def works(self, ctx: LoginContext, value: bytes) -> bool:
-        """Return whether a password logs in. lldap is asked only if the status has no proof."""
+        """Return whether the account can log in with the password.
+
+        lldap is called only if the status shows no current verification of this password.
+        """
         secret = SecretPassword(value, self.signer.password_hash(ctx.resource.uid, value), {})
         return self.is_already_verified(ctx, secret) or self.verify(ctx, secret)
 
     def register(self, ctx: LoginContext, secret: SecretPassword) -> None:
-        """Set and prove the password. After an error it may or may not be set.
+        """Set the password in lldap and verify it. After an error, it may or may not be set.
 
-        `ctx.user` is read between the two, so its date is that of the password that was proved.
+        The account is read into `ctx.user` between setting and verifying. So the password date in
+        `ctx.user` belongs to the verified password, and not to a later change.
         """
         resource, events = ctx.resource, self.telemetry.events
         raise_if_protected(ctx.cache_view, resource.namespace, ctx.user)
         outcome, read = "ok", partial(self.directory.read_user, ctx.lldap_name, report=False)
         try:
-            # The key may have changed since the last resync, and the status must name this one.
+            # lldap's private key may have changed since the last resync. Read its fingerprint
+            # again, so that the status names the key under which this password is set.
             self.directory.server_key.refresh()
             self.passwords.set_password(
                 ctx.lldap_name,
@@ -134,18 +151,25 @@ class SecretPasswords:
         events.normal(resource, EventReason.PASSWORD_SET, message)
 
     def write_record(self, ctx: LoginContext, record: PasswordRecord) -> None:
-        """Write the password record of the task's account."""
+        """Write the account's password record to lldap, and update `ctx.user`."""
         ctx.observe(write_record(self.directory, ctx.user, record))
 
     def write_verified(self, ctx: LoginContext, record: PasswordRecord) -> None:
-        """Write the record of a password that has just worked, and so has lldap's present key."""
+        """Write the password record after the password was verified.
+
+        The record gets this LldapUser's uid and the fingerprint of lldap's current private key.
+        """
         key = self.directory.server_key.current or record.key
         self.write_record(ctx, replace(record, by=ctx.resource.uid, key=key, invalid=""))
 
     def note_first(
         self, ctx: LoginContext, secret: SecretPassword, *, registered: bool
     ) -> Outcome | None:
-        """Record that the first password works, and return what to wait for, if anything."""
+        """Record in lldap and in the status that the first password works.
+
+        Return an Outcome if the LldapUser must be requeued to verify the password again, or else
+        None.
+        """
         date = password_date(ctx.user)
         record = advance(read_record(ctx.user), Transition.VERIFY_FIRST, date=date)
         if record.result is ResetResult.BEGUN:
@@ -163,11 +187,12 @@ class SecretPasswords:
     def note_verification(
         self, ctx: LoginContext, secret: SecretPassword, *, registered: bool
     ) -> Outcome | None:
-        """Write into the status that the password works, and return what to wait for, if any.
+        """Record in the status that the Secret's password works.
 
-        If dates have whole seconds, somebody can change the password within the same second and
-        leave its date as it is. So a new date counts only after a second proof, a second later.
-        An event can bring the next reconcile sooner than that.
+        If lldap stores dates in whole seconds, a person can change the password within the same
+        second without changing its date. So a new date is stored only after another verification,
+        at least a second later. Until then, this returns an Outcome that requeues the LldapUser.
+        The elapsed time is checked, because a watch event can start the next reconcile sooner.
         """
         status, date = PasswordStatus(ctx.resource.status), password_date(ctx.user)
         is_known_date = not registered and (date == status.date or self.observer.is_date_over(ctx))
@@ -184,7 +209,11 @@ class SecretPasswords:
         return None
 
     def check_key(self, ctx: LoginContext) -> bool:
-        """After a failed proof, ask lldap whether it still has the key of the password."""
+        """Return whether lldap still accepts the private key under which the password was set.
+
+        Call this after a failed verification. If the key has changed, this also records the change
+        and sends a Warning.
+        """
         self.directory.server_key.refresh()
         facts = self.observer.facts(ctx)
         if (action := decide_key(facts)) is not None:
@@ -192,7 +221,11 @@ class SecretPasswords:
         return self.observer.facts(ctx).invalid_date is None
 
     def follow_key(self, ctx: LoginContext, facts: LoginFacts, action: FollowKey) -> None:
-        """Record that the password belongs to lldap's present key, or warn that it does not."""
+        """Record the fingerprint of lldap's current private key for the account's password.
+
+        If lldap no longer accepts the key under which the password was set, send a Warning and
+        record the password as invalid instead.
+        """
         former, server_key = action.former_key, self.directory.server_key
         if former is None or server_key.accepts(former):
             if facts.record is not None:
@@ -206,7 +239,7 @@ class SecretPasswords:
         self.write_record(ctx, replace(facts.implied_record, key=former, invalid=facts.date))
 
     def _note_key(self, ctx: LoginContext) -> None:
-        """Write into the status that the password belongs to lldap's present key."""
+        """Record in the status that the password works with lldap's current private key."""
         status = PasswordStatus(ctx.resource.status)
         status.invalid_date = None
         if self.directory.server_key.current is not None:
@@ -214,9 +247,10 @@ class SecretPasswords:
 
 
 def has_whole_seconds(mirror: Mirror, user: User) -> bool:
-    """Return whether two changes can have the same date, as on MariaDB.
+    """Return whether lldap's dates have a resolution of whole seconds, as on MariaDB.
 
-    Any date may happen to have no fraction, so the dates of the groups are looked at as well.
+    A single date can lack a fraction by chance, so the creation dates of the groups are checked
+    too.
     """
     date = password_date(user)
     return "." not in date and not any("." in each.creation_date for each in mirror.groups())

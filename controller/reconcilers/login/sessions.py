@@ -1,4 +1,8 @@
-"""Ends an account's sessions. lldap takes rights from the token alone, which lasts a day."""
+"""Ends an account's sessions in lldap by revoking its tokens.
+
+lldap reads a session's privileges from its token, which is valid for a day. So an account that is
+deleted or removed from an admin group keeps its privileges until the token expires or is revoked.
+"""
 
 import base64
 from dataclasses import dataclass
@@ -27,7 +31,7 @@ from lldap.passwords import PasswordRejected, Passwords, check_password
 
 
 class LockedOut(NamedTuple):
-    """The account with its new password, and what `log_out` has returned."""
+    """The account as read after its password was replaced, and the result of `Sessions.log_out`."""
 
     user: User | None
     sessions: str
@@ -35,9 +39,10 @@ class LockedOut(NamedTuple):
 
 @dataclass(frozen=True, kw_only=True)
 class Sessions:
-    """Ends sessions by a logout, which takes the account's password.
+    """Ends an account's sessions by logging in as the account and logging out.
 
-    It is thread-safe. The caller holds the account's lock.
+    That requires the account's password. It is thread-safe. The caller must hold the account's
+    lock.
     """
 
     passwords: Passwords
@@ -46,16 +51,17 @@ class Sessions:
     events: EventRecorder
 
     def lock_out(self, user: User, password: bytes | None = None) -> LockedOut:
-        """Set a password that nobody knows, and log out."""
+        """Replace the account's password, by default with a random value, and end its sessions."""
         password = password or strong_password().encode()
         self.passwords.set_password(user.id, password)
         now = self.directory.read_user(user.id, report=False)
         return LockedOut(now, self.log_out(user, password))
 
     def log_out(self, user: User, password: bytes) -> str:
-        """End the sessions with a password that was just set. Raises ReasonedError if refused.
+        """End the account's sessions, using a password that was just set.
 
-        Return a key of SESSIONS_REMAIN, or nothing if the sessions have ended.
+        Return "" if the sessions have ended, or else the cause as a key of SESSIONS_REMAIN. Raises
+        ReasonedError if lldap refuses the login.
         """
         if (remaining := self._try_log_out(user, password)) is None:
             raise fail(
@@ -71,16 +77,24 @@ class Sessions:
             return "mfa" if error.needs_second_factor else "replicas"
 
     def warn(self, told: Resource, what: str, remaining: str) -> None:
-        """Send a Warning if sessions have outlasted `what`."""
+        """Send a Warning event on the object `told` if `remaining` says that sessions stayed open.
+
+        `what` begins the message, and describes the action that should have ended the sessions.
+        """
         if why := SESSIONS_REMAIN.get(remaining):
             self.events.warning(told, EventReason.SESSIONS_REMAIN, f"{what}. {why}")
 
     def end_before_deletion(self, view: CacheView, user: User) -> None:
-        """Lock the account out if it has rights in lldap, or lost them without a logout."""
+        """End the sessions of an account with privileges in lldap before the account is deleted.
+
+        This also covers an account that has left a privileged group but was not logged out yet. The
+        logout needs a known password, so the password is replaced first.
+        """
         account = view.account(user)
         if any(map(gives_privileges, view.groups(account.group_ids | account.record.group_ids))):
-            # The deletion may still be withdrawn. The address stays, so the person may then set a
-            # password, and the record must not say that the account has none.
+            # Record the lock-out first, because the deletion may still be cancelled. The e-mail
+            # address is kept, so the person could then set a password through "Forgot password".
+            # The password record must therefore not say that the account has no password.
             if not may_be_locked_out(user):
                 write_record(
                     self.directory, user, advance(read_record(user), Transition.BEGIN_LOCK_OUT)
@@ -90,7 +104,11 @@ class Sessions:
                 self.events.warning(told, EventReason.SESSIONS_REMAIN, describe_deleted(user))
 
     def end_after_leaving(self, view: CacheView, account: Account, groups: list[Group]) -> bool:
-        """Return whether no logout is due any more. If sessions remain, a Warning says so."""
+        """Try to end the sessions of an account that has left groups with privileges in lldap.
+
+        Return False if the operator does not know the account's password, so that the logout is
+        still due. Otherwise return True. A Warning is sent if any sessions stay open.
+        """
         user, owner = account.user, account.active_owner
         told = account.owner or view.subject
         assert told is not None
@@ -98,7 +116,9 @@ class Sessions:
         if owner is not None and account.disabled and may_write(view, owner.namespace, user):
             record, failures = revoking_record(LoginFacts.without_object(user)), Failures()
             if record.was and not may_be_locked_out(user):
-                with failures.deferred():  # A new date would hide that it never had a password.
+                # Record first that the account has never had a password. Setting the random
+                # password changes lldap's password date, which would hide that fact.
+                with failures.deferred():
                     write_record(self.directory, user, record)
             self.warn(told, left, self.lock_out(user).sessions)
             failures.raise_first()
@@ -134,7 +154,11 @@ class Sessions:
 
 
 def describe_deleted(user: User) -> str:
-    """Tell of sessions that outlast a deletion. No restart helps: lldap forgets that logout."""
+    """Return the message that an account's sessions were not ended before its deletion.
+
+    The message does not advise restarting lldap, because a restarted lldap forgets that the tokens
+    of a deleted account were revoked.
+    """
     return (
         f"the sessions of user {user.id} were not ended before its deletion. They keep their "
         "rights for up to a day, unless you change lldap's JWT secret"

@@ -1,4 +1,4 @@
-"""Builds the parts that set passwords and lock accounts out."""
+"""Constructs and connects the objects that set passwords and lock accounts out."""
 
 from collections.abc import Callable
 
@@ -19,7 +19,7 @@ from controller.reconcilers.login.sessions import Sessions
 def build_logins(
     deps: SharedDependencies, sessions: Sessions, raise_if_changed: Callable[[Resource], None]
 ) -> Logins:
-    """Build the owner of passwords and lock-outs."""
+    """Build `Logins` and its helper objects from the reconcilers' shared dependencies."""
     events, directory = deps.telemetry.events, deps.directory
     generated = GeneratedSecrets(
         settings=deps.settings,
