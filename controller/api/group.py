@@ -153,8 +153,8 @@ LLDAP_GROUP: Final = Kind(
             name="grantsAccess",
             type=Boolean(),
             description=(
-                "Whether allowedNamespaces or includeGroups may have added members. If so, "
-                "deleting this object waits until lldap answers."
+                "True if the group may have members because of spec.allowedNamespaces or "
+                "spec.includeGroups. Deleting this object then waits until lldap is reachable."
             ),
         ),
         Field(

@@ -64,7 +64,7 @@ class Reason(enum.StrEnum):
     VERIFIED = (
         "Verified",
         SETTLED,
-        "The operator read lldap, and found what the object declares.",
+        "The operator read lldap, and found that it matches the object's spec.",
         "Nothing.",
     )
     BUILT_IN = (
@@ -106,7 +106,7 @@ class Reason(enum.StrEnum):
         WAITING,
         (
             "The paused annotation is set. The operator does nothing for the object, and does not"
-            " delete it either. An object that was Ready stays so."
+            " process its deletion either. An object that was Ready stays Ready."
         ),
         "Remove the annotation to continue.",
     )
@@ -123,7 +123,7 @@ class Reason(enum.StrEnum):
         "Progressing",
         Rule(PROGRESSING_SECONDS),
         (
-            "lldap does not have what the object says yet. The message names the differences. "
+            "lldap does not match the object's spec yet. The message names the differences. "
             "During an object's first reconcile, Ready can be Unknown with this reason."
         ),
         (
@@ -135,8 +135,14 @@ class Reason(enum.StrEnum):
     DRIFTED = (
         "Drifted",
         Rule(30.0),
-        "lldap differs, because another writer keeps changing it. The operator waits ever longer.",
-        "Stop the script or the second operator, or make the object agree with it.",
+        (
+            "lldap differs from the spec, because something else keeps undoing the operator's "
+            "changes. The operator waits longer before each new attempt."
+        ),
+        (
+            "Stop the other writer, such as a script or a second operator, or change the spec to "
+            "match its values."
+        ),
     )
     DELETING = (
         "Deleting",
@@ -163,20 +169,24 @@ class Reason(enum.StrEnum):
         TERMINAL,
         (
             "Another object, cluster or instance owns the account, group, membership or "
-            "attribute, or it is in another namespace's recycle bin, or it was deleted or retained "
-            "with another e-mail address. Nothing was changed."
+            "attribute. Or the account or group is in another namespace's recycle bin. Or an "
+            "earlier LldapUser with another e-mail address left the account behind when it was "
+            "deleted. Nothing was changed."
         ),
         (
             "The message names the owner. Delete one of the two objects, or choose another name. "
-            "When the owner is deleted, this object continues at once. After a rebuild, run "
-            "`kubectl lldap doctor`."
+            "When the owner is deleted, this object continues at once. If you have rebuilt the "
+            "cluster, run `kubectl lldap doctor`."
         ),
     )
     DELETED_IN_LLDAP = (
         "DeletedInLldap",
         TERMINAL,
         "The account was deleted in lldap while `LLDAP_RECREATE_DELETED_ACCOUNTS` was `false`.",
-        "Delete the object and its file, or run `kubectl lldap recreate NAME`.",
+        (
+            "To accept the deletion, delete the LldapUser and its manifest. To create the account "
+            "again, run `kubectl lldap recreate NAME`."
+        ),
         (LLDAP_USER,),
     )
     EMAIL_CONFLICT = (
@@ -194,8 +204,8 @@ class Reason(enum.StrEnum):
             "not allow this object to adopt it."
         ),
         (
-            "Run the command in the message, which invites this one object. Or ask an lldap "
-            "admin to set the invitation from the message."
+            "Run the command in the message, which allows this one object to adopt the account or "
+            "group. Or ask an lldap admin to set `kubernetes-owner` to the value in the message."
         ),
         (LLDAP_USER, LLDAP_GROUP),
     )
@@ -259,7 +269,7 @@ class Reason(enum.StrEnum):
         "InvalidValue",
         TERMINAL,
         (
-            "A value does not fit the attribute's type, an attribute that is no list has several "
+            "A value does not fit the attribute's type, a single-valued attribute has several "
             "values, or lldap refused the value."
         ),
         "Correct the attribute that the message names.",
@@ -319,19 +329,20 @@ class Reason(enum.StrEnum):
     LLDAP_UNAVAILABLE = (
         "LldapUnavailable",
         BACKOFF,
-        "lldap does not answer, or the operator does not understand the answer.",
-        "Check lldap and `LLDAP_URL`. The object continues as soon as lldap answers.",
+        "lldap does not respond, or the operator does not understand the response.",
+        "Check lldap and `LLDAP_URL`. The object continues as soon as lldap responds.",
     )
     FORBIDDEN = (
         "Forbidden",
         BACKOFF,
         (
-            "lldap refuses the operator's login, the operator is no admin in lldap, or the API "
+            "lldap refuses the operator's login, the operator is not an lldap admin, or the API "
             "server denies one of its requests."
         ),
         (
-            "Check the operator's password, its membership in `lldap_admin`, its RBAC "
-            "permissions and your admission policies."
+            "If lldap refuses the login, check `LLDAP_ADMIN_USERNAME` first, and then the "
+            "operator's password. Otherwise check that the operator's account is in `lldap_admin`, "
+            "and check the operator's RBAC permissions and your admission policies."
         ),
     )
     UNSUPPORTED_SERVER = (
@@ -346,13 +357,13 @@ class Reason(enum.StrEnum):
     REFUSED = (
         "Refused",
         BACKOFF,
-        "lldap refused the change; the message quotes lldap's answer.",
+        "lldap refused the change; the message quotes lldap's response.",
         "Do what the message says. The operator tries again by itself.",
     )
     KUBERNETES_UNAVAILABLE = (
         "KubernetesUnavailable",
         BACKOFF,
-        "The API server did not answer a request that the object needs.",
+        "The API server did not respond to a request that the object needs.",
         "Nothing. The operator tries again by itself.",
     )
     INTERNAL_ERROR = (

@@ -77,9 +77,9 @@ def _column(column: Column) -> Schema:
 
 
 def _root(kind: Kind) -> Schema:
-    spec = {"description": "What should be so in lldap.", **schema(kind.spec)}
+    spec = {"description": "The desired state in lldap.", **schema(kind.spec)}
     status = {
-        "description": "What the operator found and did; written by the operator alone.",
+        "description": "The state that the operator observed. Written by the operator.",
         "default": UNTOUCHED,
         **schema(kind.status),
     }

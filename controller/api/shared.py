@@ -94,7 +94,8 @@ ORIGIN: Final = Field(
     type=String(enum=tuple(Origin)),
     description=(
         "Created if the operator created the account or group, Adopted if it existed before. "
-        "Without spec.deletionPolicy, only what was created is deleted."
+        "Without spec.deletionPolicy, deleting this object deletes the account or group only if "
+        "the origin is Created."
     ),
 )
 MANAGED: Final = Field(
@@ -112,25 +113,29 @@ _UNDONE_CHANGE: Final = Object(
             name="type",
             type=String(),
             required=True,
-            description=f"What somebody did in lldap: {', '.join(UndoneType)}.",
+            description=f"The type of change that was made in lldap: {', '.join(UndoneType)}.",
         ),
-        Field(name="name", type=String(), description="The field, attribute, group or member."),
+        Field(
+            name="name",
+            type=String(),
+            description="The name of the field, attribute, group or member that was changed.",
+        ),
         Field(
             name="lastTime",
             type=String(format="date-time"),
             required=True,
-            description="When it was last undone.",
+            description="When the operator last undid this change.",
         ),
         Field(
             name="count",
             type=Integer(format="int64"),
             required=True,
-            description="How often it was undone.",
+            description="How many times the operator has undone this change.",
         ),
         Field(
             name="observedGeneration",
             type=Integer(format="int64"),
-            description="The metadata.generation at that time.",
+            description="The metadata.generation when the operator last undid this change.",
         ),
     )
 )

@@ -26,7 +26,7 @@ USAGE: Final = {
             "passwordPolicy: Ignore # the password is set in lldap",
         ),
         {"Users": "users.md", "Passwords": "passwords.md"},
-        ("user.yaml", "program.yaml"),
+        ("user.yaml", "first-password.yaml", "program.yaml"),
     ),
     "LldapGroup": Usage(
         "family",

@@ -217,7 +217,8 @@ _SPEC: Final = Object(
             description=(
                 "If true, the account keeps its uuid and attributes, but loses its groups, its "
                 "password, its e-mail address and its tokens in lldap. SSH keys and passkeys "
-                "are not affected. If false, it also ends a lock-out by an earlier object."
+                "are not affected. An explicit false also enables an account that an earlier "
+                "LldapUser disabled (see status.disabledBy)."
             ),
         ),
         expires_at("When the account is disabled."),
@@ -301,9 +302,9 @@ _STATUS: Final = status(
         name="passwordState",
         type=String(),
         description=(
-            f"What is known of the password. {PasswordState.NOT_SET}: the account has no password "
+            f"The state of the password. {PasswordState.NOT_SET}: the account has no password "
             f"yet. {PasswordState.INITIAL}: the first password is still in use. "
-            f"{PasswordState.CHANGED}: somebody has set another one in lldap. "
+            f"{PasswordState.CHANGED}: the password was changed in lldap. "
             f"{PasswordState.MANAGED}: the operator keeps it equal to the Secret. "
             f"{PasswordState.REVOKED}: the account is disabled. {PasswordState.UNKNOWN}: the "
             "operator cannot tell, as for an adopted account."
@@ -313,9 +314,9 @@ _STATUS: Final = status(
         name="takenFrom",
         type=String(),
         description=(
-            "The namespace that had the account, if that is another one or in another cluster, "
-            "and this object adopted the account without a hand-over or an invitation. Such an "
-            "account joins no built-in group."
+            "The namespace of the account's former owner. It is set if this object adopted the "
+            "account from another namespace or cluster without a hand-over or an invitation. The "
+            "operator adds such an account to no built-in group."
         ),
     ),
     Field(
@@ -331,7 +332,10 @@ _STATUS: Final = status(
     Field(
         name="passwordReplacedAt",
         type=String(),
-        description="When Generate replaced the password because its Secret was lost.",
+        description=(
+            "When the operator replaced the password because the generated Secret was lost. Only "
+            "for passwordPolicy Generate."
+        ),
     ),
     Field(
         name="passwordHash",
@@ -376,7 +380,10 @@ _STATUS: Final = status(
     Field(
         name="passwordInvalidDate",
         type=String(format="date-time"),
-        description="When the password was set that stopped working because lldap's key changed.",
+        description=(
+            "Present if the password stopped working because lldap's private key changed. The "
+            "value is the time at which that password was set."
+        ),
     ),
     Field(
         name="passwordResetAt",
@@ -390,13 +397,21 @@ _STATUS: Final = status(
         name="passwordResets",
         type=Object(
             fields=(
-                Field(name="observed", type=String(), description="Of the last value seen."),
-                Field(name="done", type=String(), description="Of the last reset done."),
+                Field(
+                    name="observed",
+                    type=String(),
+                    description="Digest of the last annotation value that the operator saw.",
+                ),
+                Field(
+                    name="done",
+                    type=String(),
+                    description="Digest of the last annotation value that reset the password.",
+                ),
             )
         ),
         description=(
-            "Digests of values of the annotation reset-password-at. By them the operator notices "
-            "that an older database of lldap has undone a reset, and repeats none."
+            "Digests of values of the annotation reset-password-at. The operator uses them to "
+            "avoid repeating a reset, and to notice when restoring lldap's database undid a reset."
         ),
     ),
     Field(
@@ -421,8 +436,9 @@ _STATUS: Final = status(
         name="grants",
         type=Array(items=String()),
         description=(
-            "A copy of entries of the attribute kubernetes-grants. The operator restores the "
-            "attribute from it if somebody removes the attribute in lldap."
+            "A copy of entries of the lldap attribute kubernetes-grants, which records why the "
+            "account is in its groups. If the attribute is removed in lldap, the operator restores "
+            "it from this copy."
         ),
     ),
     Field(

@@ -62,14 +62,18 @@ def main(arguments: list[str] | None = None, root: Path = ROOT) -> int:
     parser = argparse.ArgumentParser(
         prog="python -m controller.commands.generate", description=__doc__
     )
-    parser.add_argument("--check", action="store_true", help="write nothing, name what differs")
-    parser.add_argument("--schemas", metavar="FOLDER", help="only the JSON schemas of the kinds")
+    parser.add_argument(
+        "--check", action="store_true", help="list the outdated files, and write nothing"
+    )
+    parser.add_argument(
+        "--schemas", metavar="FOLDER", help="generate only the JSON schemas, into FOLDER"
+    )
     parsed = parser.parse_args(arguments)
     check, texts = parsed.check, json_schemas(parsed.schemas) if parsed.schemas else generated()
     differing = {path: text for path, text in texts.items() if _there(root / path) != text}
     for path, text in differing.items():
         if check:
-            sys.stderr.write(f"{path} is not what the code says: run {parser.prog}\n")
+            sys.stderr.write(f"{path} is out of date: run {parser.prog}\n")
         else:
             (root / path).parent.mkdir(parents=True, exist_ok=True)
             (root / path).write_text(text, encoding="utf-8")

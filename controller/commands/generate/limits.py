@@ -102,13 +102,13 @@ _SECTIONS: Final[dict[str, tuple[str, dict[str, str]]]] = {
             "request line and headers": _size(httpserver.MAX_HEAD_BYTES),
         },
     ),
-    "Answers of servers": (
+    "Responses of servers": (
         "A call that exceeds a limit fails, and the operator tries again later.",
         {
-            "an answer of the API server": _size(apiclient.MAX_BYTES),
+            "a response of the API server": _size(apiclient.MAX_BYTES),
             "an event of a watch": _size(listwatch.MAX_LINE_BYTES),
-            "an answer of lldap": _size(documents.MAX_BYTES),
-            "an answer of lldap to a login or a password change": _size(session.MAX_AUTH_BYTES),
+            "a response of lldap": _size(documents.MAX_BYTES),
+            "a response of lldap to a login or a password change": _size(session.MAX_AUTH_BYTES),
             "one account, or all groups, during a resync": _size(documents.DIRECTORY_MAX_BYTES),
             "one call during a resync": f"{documents.DIRECTORY_SECONDS:g} s",
             "reading a group, if lldap has many photos": f"{documents.DIRECTORY_SECONDS:g} s",

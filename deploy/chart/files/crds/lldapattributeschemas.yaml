@@ -66,7 +66,7 @@ spec:
           metadata:
             type: object
           spec:
-            description: What should be so in lldap.
+            description: The desired state in lldap.
             type: object
             required:
             - attributeName
@@ -172,7 +172,7 @@ spec:
               reason: FieldValueInvalid
               message: 'the operator records deletions under this name: choose another'
           status:
-            description: What the operator found and did; written by the operator alone.
+            description: The state that the operator observed. Written by the operator.
             default:
               conditions:
               - type: Ready

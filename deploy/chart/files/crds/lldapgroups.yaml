@@ -67,7 +67,7 @@ spec:
           metadata:
             type: object
           spec:
-            description: What should be so in lldap.
+            description: The desired state in lldap.
             type: object
             required:
             - displayName
@@ -190,7 +190,7 @@ spec:
               message: 'a group whose name begins with lldap_ is privileged and cannot have includeGroups:
                 name it in spec.groups of each user'
           status:
-            description: What the operator found and did; written by the operator alone.
+            description: The state that the operator observed. Written by the operator.
             default:
               conditions:
               - type: Ready
@@ -216,7 +216,8 @@ spec:
                 type: string
               origin:
                 description: Created if the operator created the account or group, Adopted if it existed
-                  before. Without spec.deletionPolicy, only what was created is deleted.
+                  before. Without spec.deletionPolicy, deleting this object deletes the account or group
+                  only if the origin is Created.
                 type: string
                 enum:
                 - Created
@@ -241,27 +242,27 @@ spec:
                   - count
                   properties:
                     type:
-                      description: 'What somebody did in lldap: Edited, MemberRemoved, MemberAdded, PasswordSet,
-                        Enabled, Deleted.'
+                      description: 'The type of change that was made in lldap: Edited, MemberRemoved,
+                        MemberAdded, PasswordSet, Enabled, Deleted.'
                       type: string
                     name:
-                      description: The field, attribute, group or member.
+                      description: The name of the field, attribute, group or member that was changed.
                       type: string
                     lastTime:
-                      description: When it was last undone.
+                      description: When the operator last undid this change.
                       type: string
                       format: date-time
                     count:
-                      description: How often it was undone.
+                      description: How many times the operator has undone this change.
                       type: integer
                       format: int64
                     observedGeneration:
-                      description: The metadata.generation at that time.
+                      description: The metadata.generation when the operator last undid this change.
                       type: integer
                       format: int64
               grantsAccess:
-                description: Whether allowedNamespaces or includeGroups may have added members. If so,
-                  deleting this object waits until lldap answers.
+                description: True if the group may have members because of spec.allowedNamespaces or spec.includeGroups.
+                  Deleting this object then waits until lldap is reachable.
                 type: boolean
               memberCount:
                 description: The number of members in lldap. It follows the operator's changes after some

@@ -70,7 +70,7 @@ spec:
           metadata:
             type: object
           spec:
-            description: What should be so in lldap.
+            description: The desired state in lldap.
             type: object
             required:
             - userName
@@ -118,7 +118,7 @@ spec:
               reason: FieldValueInvalid
               message: expiresAt must be a date such as 2030-06-30, or a time with its zone such as 2030-06-30T17:00:00Z
           status:
-            description: What the operator found and did; written by the operator alone.
+            description: The state that the operator observed. Written by the operator.
             default:
               conditions:
               - type: Ready

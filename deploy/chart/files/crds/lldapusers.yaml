@@ -78,7 +78,7 @@ spec:
           metadata:
             type: object
           spec:
-            description: What should be so in lldap.
+            description: The desired state in lldap.
             type: object
             required:
             - username
@@ -258,7 +258,8 @@ spec:
               disabled:
                 description: If true, the account keeps its uuid and attributes, but loses its groups,
                   its password, its e-mail address and its tokens in lldap. SSH keys and passkeys are
-                  not affected. If false, it also ends a lock-out by an earlier object.
+                  not affected. An explicit false also enables an account that an earlier LldapUser disabled
+                  (see status.disabledBy).
                 type: boolean
                 nullable: true
               expiresAt:
@@ -319,7 +320,7 @@ spec:
               reason: FieldValueInvalid
               message: expiresAt must be a date such as 2030-06-30, or a time with its zone such as 2030-06-30T17:00:00Z
           status:
-            description: What the operator found and did; written by the operator alone.
+            description: The state that the operator observed. Written by the operator.
             default:
               conditions:
               - type: Ready
@@ -344,21 +345,22 @@ spec:
                 type: string
               origin:
                 description: Created if the operator created the account or group, Adopted if it existed
-                  before. Without spec.deletionPolicy, only what was created is deleted.
+                  before. Without spec.deletionPolicy, deleting this object deletes the account or group
+                  only if the origin is Created.
                 type: string
                 enum:
                 - Created
                 - Adopted
               passwordState:
-                description: 'What is known of the password. NotSet: the account has no password yet.
-                  Initial: the first password is still in use. Changed: somebody has set another one in
-                  lldap. Managed: the operator keeps it equal to the Secret. Revoked: the account is disabled.
-                  Unknown: the operator cannot tell, as for an adopted account.'
+                description: 'The state of the password. NotSet: the account has no password yet. Initial:
+                  the first password is still in use. Changed: the password was changed in lldap. Managed:
+                  the operator keeps it equal to the Secret. Revoked: the account is disabled. Unknown:
+                  the operator cannot tell, as for an adopted account.'
                 type: string
               takenFrom:
-                description: The namespace that had the account, if that is another one or in another
-                  cluster, and this object adopted the account without a hand-over or an invitation. Such
-                  an account joins no built-in group.
+                description: The namespace of the account's former owner. It is set if this object adopted
+                  the account from another namespace or cluster without a hand-over or an invitation.
+                  The operator adds such an account to no built-in group.
                 type: string
               disabledBy:
                 description: The uid of an earlier object whose spec.disabled still locks the account
@@ -368,7 +370,8 @@ spec:
                 description: The operator's signature of status.disabledBy.
                 type: string
               passwordReplacedAt:
-                description: When Generate replaced the password because its Secret was lost.
+                description: When the operator replaced the password because the generated Secret was
+                  lost. Only for passwordPolicy Generate.
                 type: string
               passwordHash:
                 description: 'A fingerprint of the password that the operator set last: HMAC-SHA-256 with
@@ -397,7 +400,8 @@ spec:
                 description: Fingerprint of lldap's private key. A password works only under that key.
                 type: string
               passwordInvalidDate:
-                description: When the password was set that stopped working because lldap's key changed.
+                description: Present if the password stopped working because lldap's private key changed.
+                  The value is the time at which that password was set.
                 type: string
                 format: date-time
               passwordResetAt:
@@ -405,15 +409,16 @@ spec:
                   is absent if the value has reset nothing; the Ready message then says why.
                 type: string
               passwordResets:
-                description: Digests of values of the annotation reset-password-at. By them the operator
-                  notices that an older database of lldap has undone a reset, and repeats none.
+                description: Digests of values of the annotation reset-password-at. The operator uses
+                  them to avoid repeating a reset, and to notice when restoring lldap's database undid
+                  a reset.
                 type: object
                 properties:
                   observed:
-                    description: Of the last value seen.
+                    description: Digest of the last annotation value that the operator saw.
                     type: string
                   done:
-                    description: Of the last reset done.
+                    description: Digest of the last annotation value that reset the password.
                     type: string
               lostGroups:
                 description: Groups that the account left when it was disabled, and that no manifest brings
@@ -434,8 +439,9 @@ spec:
                     maxLength: 253
                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
               grants:
-                description: A copy of entries of the attribute kubernetes-grants. The operator restores
-                  the attribute from it if somebody removes the attribute in lldap.
+                description: A copy of entries of the lldap attribute kubernetes-grants, which records
+                  why the account is in its groups. If the attribute is removed in lldap, the operator
+                  restores it from this copy.
                 type: array
                 x-kubernetes-list-type: atomic
                 items:
@@ -463,22 +469,22 @@ spec:
                   - count
                   properties:
                     type:
-                      description: 'What somebody did in lldap: Edited, MemberRemoved, MemberAdded, PasswordSet,
-                        Enabled, Deleted.'
+                      description: 'The type of change that was made in lldap: Edited, MemberRemoved,
+                        MemberAdded, PasswordSet, Enabled, Deleted.'
                       type: string
                     name:
-                      description: The field, attribute, group or member.
+                      description: The name of the field, attribute, group or member that was changed.
                       type: string
                     lastTime:
-                      description: When it was last undone.
+                      description: When the operator last undid this change.
                       type: string
                       format: date-time
                     count:
-                      description: How often it was undone.
+                      description: How many times the operator has undone this change.
                       type: integer
                       format: int64
                     observedGeneration:
-                      description: The metadata.generation at that time.
+                      description: The metadata.generation when the operator last undid this change.
                       type: integer
                       format: int64
               reconcileAt:
