@@ -1,4 +1,4 @@
-"""Decides whether an object may create or take over the user or group that it names."""
+"""Decides whether an object may create or adopt the lldap account or group that it names."""
 
 import enum
 from collections.abc import Callable
@@ -44,20 +44,29 @@ _WAIT_FOR_DELETION = "That object is being deleted: wait, or see what its condit
 
 
 class AdoptionState(enum.Enum):
-    """How an object relates to the entry that it names, if it may have the entry at all."""
+    """How an object gets, or already owns, the lldap account or group that its spec names."""
 
-    FREE = enum.auto()  # There is no such entry, so it is created.
-    OURS = enum.auto()  # The mark names this object.
-    UNMARKED = enum.auto()  # The mark is missing or outdated, and the signed status is the proof.
-    TAKE_BACK = enum.auto()  # An earlier object of the same namespace owned the entry.
-    RESTORE = enum.auto()  # The entry is in the recycle bin, and this object may have it back.
-    ADOPT = enum.auto()  # The entry has no owner, and the rules allow the object to take it over.
+    # lldap has no account or group of that name, so the operator creates it.
+    FREE = enum.auto()
+    # The owner attribute in lldap already names this object.
+    OURS = enum.auto()
+    # The owner attribute in lldap is missing or outdated, but the object's signed status shows that
+    # it owns the account or group.
+    UNMARKED = enum.auto()
+    # The account or group last belonged to an object of the same namespace, which is gone.
+    TAKE_BACK = enum.auto()
+    # The account or group is in the recycle bin, and this object may restore it.
+    RESTORE = enum.auto()
+    # The account or group has no owner, and an invitation or LLDAP_ADOPTION allows adopting it.
+    ADOPT = enum.auto()
 
 
 class AdoptionRules:
-    """Decides whether an object may have an entry. It writes nothing, and is thread-safe.
+    """Decides whether an object may own the lldap account or group that its spec names.
 
-    `privilege` says in words what access a namespace would gain with an entry; empty if none.
+    It writes nothing, and is thread-safe. The callback `privilege` describes the access that a
+    namespace would gain by adopting an entry, such as "has members". It returns an empty string if
+    the namespace would gain none.
     """
 
     def __init__(
@@ -75,10 +84,13 @@ class AdoptionRules:
         self._privilege = privilege
 
     def adoption_state(self, resource: Resource, entry: Entry | None) -> AdoptionState:
-        """Return how the object relates to `entry`, which has the name that it claims.
+        """Return whether the object creates, adopts, restores or already owns its lldap entry.
 
-        Raises ReasonedError: Conflict naming the owner, or NotAdopted; and what the REST client
-        raises, if the API server did not say whether the owner lives.
+        `entry` is the account or group that the spec names, or None if lldap has none.
+
+        Raises ReasonedError with the reason Conflict or NotAdopted if the object may not own the
+        entry. Raises the REST client's error if the API server cannot confirm that the previous
+        owner is gone.
         """
         if entry is None:
             self.raise_if_name_taken(resource, None)
@@ -105,7 +117,11 @@ class AdoptionRules:
         )
 
     def raise_if_name_taken(self, resource: Resource, entry: Entry | None) -> None:
-        """Raise Conflict if another object of this instance has the better claim to the name."""
+        """Raise a Conflict error if another object of this instance wins the same name in lldap.
+
+        The current owner wins. If there is none, `rank_candidates` chooses among the objects that
+        may create or adopt the account or group.
+        """
         lldap_name = lldap_name_of(resource)
         competitors = [
             r
@@ -128,11 +144,17 @@ class AdoptionRules:
                 Reason.CONFLICT,
                 f"{resource.kind} {ranked[0].key} holds {lldap_name}: {resource.key} changes "
                 f"nothing. {advice}",
-                after=NAME_FREED_SECONDS if ranked[0].deleting else None,  # So it is not Stalled.
+                # While the winner is being deleted, retry instead of reporting the object as
+                # Stalled.
+                after=NAME_FREED_SECONDS if ranked[0].deleting else None,
             )
 
     def retry_after(self, entry: Entry) -> float | None:
-        """Return the seconds until the next attempt, if the owner is about to free the name."""
+        """Return the seconds to wait if the lldap entry's name will soon be free, or else None.
+
+        The name becomes free when the owning object is being deleted or now has another name in its
+        spec.
+        """
         owner = self._ownership.owner(entry)
         leaving = owner is not None and (owner.deleting or lldap_name_of(owner) != name_of(entry))
         return NAME_FREED_SECONDS if leaving else None
@@ -156,7 +178,11 @@ class AdoptionRules:
             raise other_person_error(resource, entry)
 
     def _may_take_back(self, resource: Resource, entry: Entry) -> bool:
-        """Tell whether the namespace had the entry last. A group may have been renamed since."""
+        """Return whether the lldap entry last belonged to an object of the same namespace.
+
+        A group may have been renamed to a reserved name (`lldap_...`) since then. Such a group is
+        only taken back if its owner attribute has this object's namespace and name.
+        """
         if kind_of(entry) is LLDAP_GROUP and is_reserved(name_of(entry)):
             return isinstance(parse_owner(entry.attributes), OwnerAttribute) and _is_named(
                 resource, entry
@@ -164,7 +190,11 @@ class AdoptionRules:
         return was_of_namespace(self._settings, resource, former_owner(resource, entry))
 
     def _raise_if_owned(self, resource: Resource, entry: Entry) -> None:
-        """Raise Conflict unless the mark is missing or dead, or invites this very object."""
+        """Raise a Conflict error if the lldap entry belongs to, or is reserved for, another owner.
+
+        The check passes if the owner attribute is missing, names an object that no longer exists,
+        or is an invitation for this object.
+        """
         match owner_attr := parse_owner(entry.attributes):
             case OwnerAttribute() if not self._ownership.dead(kind_of(entry), owner_attr):
                 raise self._owned_error(resource, entry, owner_attr)
@@ -190,7 +220,8 @@ class AdoptionRules:
         self, resource: Resource, entry: Entry, owner_attr: OwnerAttribute
     ) -> ReasonedError:
         label, foreign = describe_entry(entry), owner_attr.cluster != self._settings.cluster
-        if owner_attr.key == resource.key and not foreign:  # from when another instance served it
+        # The attribute names this object, but was written while another instance managed it.
+        if owner_attr.key == resource.key and not foreign:
             return fail(
                 Reason.CONFLICT,
                 f"{label} is still owned by instance {owner_attr.instance} for {owner_attr.key}: "
@@ -238,15 +269,16 @@ class AdoptionRules:
 
 
 def last_owner(entry: Entry) -> OwnerAttribute | None:
-    """Return the owner that lldap names, or else the one that left the entry there."""
+    """Return the owner in the lldap entry's owner attribute, or else its recorded former owner."""
     owner_attr = parse_owner(entry.attributes)
     return owner_attr if isinstance(owner_attr, OwnerAttribute) else noted_owner(entry)
 
 
 def with_invitation(beginning: str, settings: Settings, resource: Resource) -> str:
-    """Complete a message with the ways to invite an LldapUser or LldapGroup.
+    """Append to a message the instructions for inviting the object to adopt its lldap entry.
 
-    A message that is too long loses its middle, so a way that does not fit is left out.
+    An admin can run a command or set the owner attribute by hand. If both instructions do not fit
+    into a condition's message, only one is given, because an overlong message is cut in the middle.
     """
     command = invite_command(
         kind_of(resource), lldap_name_of(resource), resource.key, settings.instance
@@ -258,6 +290,6 @@ def with_invitation(beginning: str, settings: Settings, resource: Resource) -> s
 
 
 def _is_named(resource: Resource, entry: Entry | None) -> bool:
-    """Tell whether the entry's mark or invitation has the namespace and name of the object."""
+    """Return whether the entry's owner attribute or invitation has the object's namespace/name."""
     owner_attr = parse_owner(entry.attributes) if entry else None
     return isinstance(owner_attr, (OwnerAttribute, Invitation)) and owner_attr.key == resource.key

@@ -1,4 +1,4 @@
-"""Users and groups, the entries of lldap's directory, and what they are called."""
+"""Has helpers for the names of lldap entries. An entry is an account or a group."""
 
 from controller.api import LLDAP_GROUP, LLDAP_USER, Kind, webui
 from controller.api.names import RESERVED_GROUP_PREFIX
@@ -7,28 +7,33 @@ from controller.harness import Resource, bounded
 from lldap import Group, User
 from lldap.names import BUILT_IN_GROUPS, LLDAP_ADMIN, group_key, user_key
 
-SHOWN_NAME_BYTES = 128  # of a group's name in a message, which has to say more than that
+# A group's name is cut to this length in a message, to leave room for the rest of the message.
+SHOWN_NAME_BYTES = 128
 DISABLED_DOMAIN = "@disabled.invalid"
-# The retry interval while an owner is deleted or renamed. No watch event reports the free name.
+# How long an object waits before it retries a name whose owner is being deleted or renamed. It has
+# to poll, because no watch event reports that the name has become free in lldap.
 NAME_FREED_SECONDS = 10.0
 
 Entry = User | Group
 
 
 def kind_of(subject: Entry | Resource) -> Kind:
-    """Return LldapUser or LldapGroup, for an entry or for its object."""
+    """Return the kind LldapUser or LldapGroup that matches an lldap entry or an object."""
     if isinstance(subject, Resource):
         return LLDAP_USER if subject.kind == LLDAP_USER.kind else LLDAP_GROUP
     return LLDAP_USER if isinstance(subject, User) else LLDAP_GROUP
 
 
 def name_of(entry: Entry) -> str:
-    """Return the entry's name as lldap compares it."""
+    """Return the username or the group's name, normalized as lldap does for comparisons."""
     return entry.id if isinstance(entry, User) else group_key(entry.display_name)
 
 
 def lldap_name_of(resource: Resource) -> str:
-    """Return the name that an LldapUser or LldapGroup asks for, even in an invalid spec."""
+    """Return the normalized spec.username or spec.displayName of an LldapUser or LldapGroup.
+
+    The spec need not be valid. The result is empty if the field is missing or not a string.
+    """
     is_user, spec = resource.kind == LLDAP_USER.kind, resource.spec
     field, key = ("username", user_key) if is_user else ("displayName", group_key)
     name = spec.get(field) if isinstance(spec, dict) else None
@@ -36,24 +41,30 @@ def lldap_name_of(resource: Resource) -> str:
 
 
 def describe_entry(entry: Entry) -> str:
-    """Name the entry for a message."""
+    """Return a label such as "user alice" or "group staff" for use in messages."""
     if isinstance(entry, User):
         return f"user {entry.id}"
     return f"group {bounded(entry.display_name, SHOWN_NAME_BYTES)}"
 
 
 def is_reserved(group: str) -> bool:
-    """Tell whether lldap gives rights by a group of this name, or may come to."""
+    """Return whether the group name has the prefix that lldap uses for its privileged groups.
+
+    The whole prefix is reserved, because a later version of lldap may add such groups.
+    """
     return group_key(group).strip().startswith(RESERVED_GROUP_PREFIX)
 
 
 def virtual_name(instance: str, group: str) -> str:
-    """Return the name of a built-in group's object, which can have no underscore."""
+    """Return metadata.name of the LldapGroup that represents a built-in group of lldap.
+
+    Underscores are replaced, because Kubernetes does not allow them in names.
+    """
     return f"{instance}--{group.replace('_', '-')}"
 
 
 def virtual_groups(settings: Settings) -> dict[str, str]:
-    """Map the key of each built-in group's object to the name of that group."""
+    """Map `namespace/name` of each built-in group's LldapGroup to the group's name in lldap."""
     return {
         f"{settings.virtual_group_namespace}/{virtual_name(settings.instance, group)}": group
         for group in sorted(BUILT_IN_GROUPS)
@@ -61,21 +72,21 @@ def virtual_groups(settings: Settings) -> dict[str, str]:
 
 
 def admin_group_key(settings: Settings) -> str:
-    """Return `namespace/name` of the object of lldap_admin."""
+    """Return `namespace/name` of the LldapGroup that represents the group lldap_admin."""
     return f"{settings.virtual_group_namespace}/{virtual_name(settings.instance, LLDAP_ADMIN)}"
 
 
 def is_built_in(group: str) -> bool:
-    """Tell whether a group's name is a built-in one.
+    """Return whether the name is that of a built-in group of lldap, such as lldap_admin.
 
-    Spaces around it do not count: people cannot see them, LDAP ignores them in comparisons, and
-    one of lldap's databases ignores those behind.
+    Leading and trailing spaces are ignored. People cannot see them, LDAP ignores them in
+    comparisons, and one of lldap's database backends ignores trailing spaces.
     """
     return group_key(group).strip() in BUILT_IN_GROUPS
 
 
 def is_disabled_address(email: str) -> bool:
-    """Tell whether it is an address that the operator gives to a disabled account."""
+    """Return whether the address is a placeholder that the operator gives to disabled accounts."""
     return email.endswith(DISABLED_DOMAIN) and email.count("@") == 1
 
 

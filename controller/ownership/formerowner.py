@@ -1,10 +1,18 @@
-"""The attribute kubernetes-former-owner, by which lldap says where an entry came from.
+"""Defines the lldap attribute `kubernetes-former-owner`, which records an entry's last owner.
 
-A retained entry has its last owner attribute there, so that the namespace can take it back, and a
-retained account also `email <address>`. An account that another namespace adopted uninvited has
-`taken-from <namespace>`, because its former holder may still have a refresh token. If only the
-cluster differed, `from-cluster <id>` names it. The guard against mass deletion notes
-`deleted-at <time>` on a retained entry. Older releases ignore the values that they do not know.
+An account or group is *retained* when its object is deleted and the entry stays in lldap. The
+attribute is a list that can have these values:
+
+- The last owner attribute of a retained entry, so that the same namespace can adopt it again.
+- `email <address>`: the last spec.email of a retained account.
+- `deleted-at <time>`: when the object of a retained entry was deleted. The guard against mass
+  deletion reads this time.
+- `taken-from <namespace>`: the account was adopted from that namespace without an invitation.
+  This matters because the account's previous user may still have a refresh token.
+- `from-cluster <id>`: the previous cluster, if the account was taken from a namespace of the same
+  name in another cluster.
+
+Older releases ignore the values that they do not know.
 """
 
 import datetime
@@ -22,7 +30,9 @@ from lldap import AttributeSchema, AttributeType, User
 FORMER_OWNER_SHAPE: Final = AttributeSchema(
     FORMER_OWNER_ATTRIBUTE, AttributeType.STRING, is_list=True
 )
-TAKEN_FROM: Final = "takenFrom"  # The status has a copy, because people can remove the attribute.
+# The status field with a copy of the `taken-from` value of `kubernetes-former-owner`. The copy is
+# needed because an lldap admin can remove that attribute.
+TAKEN_FROM: Final = "takenFrom"
 _TAKEN_FROM_PREFIX: Final = "taken-from "
 _EMAIL_PREFIX: Final = "email "
 _CLUSTER_PREFIX: Final = "from-cluster "
@@ -32,7 +42,7 @@ _DELETED_AT_PREFIX: Final = "deleted-at "
 def former_owner_values(
     owner_attr: OwnerAttribute | None, taken_from: str | None, email: str = ""
 ) -> tuple[str, ...]:
-    """Return the values of the attribute."""
+    """Build the values of `kubernetes-former-owner`, leaving out arguments that are empty."""
     values = (
         owner_attr,
         email and _EMAIL_PREFIX + email,
@@ -42,7 +52,12 @@ def former_owner_values(
 
 
 def former_cluster_values(owner: Resource, entry: Entry) -> tuple[str, ...]:
-    """Return the value by which `taken-from` ends if that cluster proves to be the predecessor."""
+    """Return a `from-cluster` value if the account comes from a namespace of the same name.
+
+    The value names the previous owner's cluster. If that cluster later turns out to be this
+    cluster's predecessor (LLDAP_DEAD_CLUSTERS), the account no longer counts as taken from another
+    namespace. The result is empty if the account already has a `taken-from` value.
+    """
     former = former_owner(owner, entry)
     if former is None or former.namespace != owner.namespace or _find(entry, _TAKEN_FROM_PREFIX):
         return ()
@@ -50,24 +65,27 @@ def former_cluster_values(owner: Resource, entry: Entry) -> tuple[str, ...]:
 
 
 def deletion_values(moment: datetime.datetime | None) -> tuple[str, ...]:
-    """Return the value that says when the entry's object was deleted."""
+    """Return the `deleted-at` value for `kubernetes-former-owner`, or nothing without a time."""
     return (_DELETED_AT_PREFIX + format_time(moment),) if moment else ()
 
 
 def retained_at(settings: Settings, entry: Entry) -> datetime.datetime | None:
-    """Return when an object of this operator left the entry behind, if the guard noted that."""
+    """Return when the object of a retained lldap entry was deleted.
+
+    The result is None if no time was recorded, or if the object belonged to another operator.
+    """
     owner = noted_owner(entry)
     is_ours = owner is not None and settings.is_responsible_for(owner.cluster, owner.instance)
     return parse_expiry(_find(entry, _DELETED_AT_PREFIX)) if is_ours else None
 
 
 def former_emails(entry: Entry) -> set[str]:
-    """Return the address in the last spec of a retained account, if it was noted."""
+    """Return the last spec.email of a retained account as a set, which is empty if unrecorded."""
     return {_find(entry, _EMAIL_PREFIX)} - {""}
 
 
 def is_retained(entry: Entry) -> bool:
-    """Tell whether a deleted object has left the entry, and nothing has claimed it since."""
+    """Return whether a deleted object left the entry in lldap, with no new owner or invitation."""
     noted = map(parse, entry.attributes.get(FORMER_OWNER_ATTRIBUTE, ()))
     return parse_owner(entry.attributes) is None and any(
         isinstance(each, OwnerAttribute) for each in noted
@@ -75,7 +93,7 @@ def is_retained(entry: Entry) -> bool:
 
 
 def former_owner(resource: Resource, entry: Entry) -> OwnerAttribute | None:
-    """Return the owner that the entry had before `resource`, if lldap still names it."""
+    """Return the owner that the lldap entry had before `resource`, or None if none is recorded."""
     owner_attr = parse_owner(entry.attributes)
     if isinstance(owner_attr, OwnerAttribute) and (
         owner_attr.uid != resource.uid or recycle_state(entry)
@@ -85,13 +103,13 @@ def former_owner(resource: Resource, entry: Entry) -> OwnerAttribute | None:
 
 
 def noted_owner(entry: Entry) -> OwnerAttribute | None:
-    """Return the owner that left the entry in lldap when it was deleted."""
+    """Return the deleted object that `kubernetes-former-owner` names on the entry, or None."""
     noted = map(parse, entry.attributes.get(FORMER_OWNER_ATTRIBUTE, ()))
     return next((each for each in noted if isinstance(each, OwnerAttribute)), None)
 
 
 def was_of_namespace(settings: Settings, resource: Resource, former: OwnerAttribute | None) -> bool:
-    """Tell whether the former owner was an object of this instance in the same namespace."""
+    """Return whether the former owner was an object of this instance in the same namespace."""
     return (
         former is not None
         and former.namespace == resource.namespace
@@ -100,9 +118,13 @@ def was_of_namespace(settings: Settings, resource: Resource, former: OwnerAttrib
 
 
 def taken_from(settings: Settings, owner: Resource, entry: Entry) -> str | None:
-    """Return the other namespace that an account came from without a hand-over or an invitation.
+    """Return the namespace from which the account was taken uninvited, or None.
 
-    The answer is the same before and after `owner` adopts the account. It makes no call.
+    A namespace of the same name in another cluster counts as another namespace. An invitation for
+    `owner` gives None, and so does a group. A hand-over to a successor does not count as taking the
+    account, but keeps an earlier `taken-from` value.
+
+    The result is the same before and after `owner` adopts the account. No request is sent.
     """
     owner_attr = parse_owner(entry.attributes)
     if not isinstance(entry, User) or (

@@ -1,4 +1,8 @@
-"""Decides whether the person of an LldapUser was deleted in lldap. It does no I/O."""
+"""Detects that the account of an LldapUser was deleted directly in lldap.
+
+With LLDAP_RECREATE_DELETED_ACCOUNTS=false, the operator does not create a person's deleted account
+again until the annotation `recreate` requests it. This module does no I/O.
+"""
 
 from controller.api import PasswordPolicy
 from controller.api.names import RECREATE_ANNOTATION
@@ -14,16 +18,21 @@ _OF_PEOPLE = (PasswordPolicy.IGNORE, PasswordPolicy.INITIAL_ONLY, PasswordPolicy
 
 
 def noted_uuid(settings: Settings, mirror: Mirror, user: Resource) -> str:
-    """Return the uuid in lldap's note for the object's username and address, if it has one."""
+    """Return the uuid of the LldapUser's deleted account as recorded in lldap, or "".
+
+    The deletion is recorded on the group lldap_admin, by username and e-mail address (`notes.py`).
+    """
     admins, email = mirror.group_by_name(LLDAP_ADMIN), str(user.spec.get("email", ""))
     return find_deleted(admins, settings.instance, lldap_name_of(user), email) if admins else ""
 
 
 def former_uuid(settings: Settings, mirror: Mirror, user: Resource) -> str:
-    """Return the uuid of the person's account if no new account may replace it unasked.
+    """Return the uuid of the LldapUser's account if it must not be re-created automatically.
 
-    The status knows it until the note is written. It needs no valid signature, because a forged one
-    only holds an account back. A note counts whatever the setting says by now.
+    The result is empty if the operator may create a new account. The uuid comes from status.uuid,
+    or from the note about the deletion that the operator stores on the group lldap_admin. The
+    status needs no valid signature, because a forged uuid can only prevent a creation. An existing
+    note counts even if LLDAP_RECREATE_DELETED_ACCOUNTS has been turned on since.
     """
     is_guarded = (
         not settings.recreate_deleted_accounts and user.spec.get("passwordPolicy") in _OF_PEOPLE
@@ -34,9 +43,10 @@ def former_uuid(settings: Settings, mirror: Mirror, user: Resource) -> str:
 
 
 def stays_deleted(settings: Settings, mirror: Mirror, user: Resource) -> bool:
-    """Tell whether an object without an account has to wait for `recreate`.
+    """Return whether the LldapUser's deleted account must wait for the annotation `recreate`.
 
-    The annotation names the lost account, so one that stays behind brings no later one back.
+    The annotation must hold the uuid of the deleted account. So an annotation that is left on the
+    object does not re-create the account after a second deletion.
     """
     return former_uuid(settings, mirror, user) not in {
         "",
@@ -45,7 +55,11 @@ def stays_deleted(settings: Settings, mirror: Mirror, user: Resource) -> bool:
 
 
 def is_namesake(settings: Settings, mirror: Mirror, user: Resource, entry: Entry) -> bool:
-    """Tell whether the account is another person's, who has the username of the deleted one."""
+    """Return whether the account has the LldapUser's username but belongs to another person.
+
+    That is assumed if the LldapUser's own account was deleted in lldap, and this account has
+    another uuid and another e-mail address. An invitation for the LldapUser overrides this.
+    """
     owner_attr = parse_owner(entry.attributes)
     return (
         isinstance(entry, User)

@@ -1,12 +1,13 @@
-"""What lldap remembers of accounts that cannot carry it themselves.
+"""Stores notes in lldap about deleted accounts and about the last admin.
 
-The notes are values of the attribute kubernetes-former-owner of lldap_admin, the one group that
-cannot be deleted. Older releases keep and ignore them.
+A deleted account has no attributes, so the notes are kept on lldap_admin, the one group that cannot
+be deleted. They are values of its attribute `kubernetes-former-owner`:
 
     deleted <digest of the username> <digest of the address> <uuid>
     last-admin <uuid>
 
-Every LDAP reader sees attributes, so a note has neither a name nor an address.
+The notes contain no username or address in clear text, because LDAP clients can read attributes.
+Older releases keep the notes and ignore them.
 """
 
 import hashlib
@@ -16,19 +17,20 @@ from controller.api.names import FORMER_OWNER_ATTRIBUTE
 from lldap import Group, User
 from lldap.names import email_key
 
-MAX_NOTES: Final = 500  # They take 43 kB, and MariaDB keeps 64 KiB of an attribute.
+# This many notes take 43 kB. With MariaDB, lldap can store at most 64 KiB in one attribute.
+MAX_NOTES: Final = 500
 _LAST_ADMIN: Final = "last-admin "
 
 Notes = tuple[str, ...]
 
 
 def notes_of(admins: Group) -> Notes:
-    """Return the notes of the group lldap_admin, oldest first."""
+    """Return the operator's notes that are stored on the group lldap_admin, oldest first."""
     return tuple(admins.attributes.get(FORMER_OWNER_ATTRIBUTE, ()))
 
 
 def find_deleted(admins: Group, instance: str, username: str, email: str) -> str:
-    """Return the uuid of this person's account if somebody deleted it in lldap, or else ""."""
+    """Return the uuid of the deleted account with this username and address, or "" if none."""
     if not (notes := notes_of(admins)):
         return ""
     prefix = _deleted_prefix(admins, instance, username, email)
@@ -36,22 +38,25 @@ def find_deleted(admins: Group, instance: str, username: str, email: str) -> str
 
 
 def with_deleted(admins: Group, instance: str, username: str, email: str, uuid: str) -> Notes:
-    """Return the notes with that of a deleted account."""
+    """Return the notes of lldap_admin, plus a note that this account was deleted in lldap."""
     return _with_note(admins, _deleted_prefix(admins, instance, username, email), uuid)
 
 
 def without_account(admins: Group, uuid: str) -> Notes:
-    """Return the notes of the other accounts. An account has a note for each of its addresses."""
+    """Return the notes of lldap_admin without those about the account with this uuid.
+
+    An account can have several notes, one for each of its e-mail addresses.
+    """
     return tuple(each for each in notes_of(admins) if not each.endswith(f" {uuid}"))
 
 
 def was_last_admin(admins: Group, user: User) -> bool:
-    """Tell whether the operator took this account out of the group when no other admin was left."""
+    """Return whether the operator removed the account from lldap_admin as the last admin."""
     return _LAST_ADMIN + user.uuid in notes_of(admins)
 
 
 def with_last_admin(admins: Group, user: User) -> Notes:
-    """Return the notes with the account as the last admin."""
+    """Return the notes of lldap_admin, changed to name this account as the last admin."""
     return _with_note(admins, _LAST_ADMIN, user.uuid)
 
 
@@ -63,7 +68,10 @@ def _with_note(admins: Group, prefix: str, uuid: str) -> Notes:
 
 
 def _deleted_prefix(admins: Group, instance: str, username: str, email: str) -> str:
-    """The group's uuid salts the digests, so that a table of them fits only one lldap."""
+    """Return the start of the note for a deleted account, with digests of username and address.
+
+    The uuid of lldap_admin salts the digests, so a precomputed table fits only one lldap server.
+    """
     salted = (f"{admins.uuid} {instance} {each}" for each in (username, email_key(email)))
     name, address = (hashlib.sha256(each.encode()).hexdigest()[:16] for each in salted)
     return f"deleted {name} {address} "

@@ -1,9 +1,14 @@
-"""The mark: the attribute by which lldap itself says which object an account belongs to.
+"""Defines the owner attribute, which records in lldap which object owns an account or group.
 
-It stands on users and groups, is written in the creating call or as the first write of an
-adoption, and survives the loss of any status. Its value is
-`<created|adopted> <cluster> <instance> <namespace>/<name> <uid>`; a lldap administrator may write
-`invite <instance> <namespace>/<name>` by hand.
+The attribute is called `kubernetes-owner`. The operator sets it in the request that creates an
+entry, or as the first write of an adoption. It is stored in lldap, so it survives the loss of the
+object's status. Its value has one of two forms:
+
+    <created|adopted> <cluster> <instance> <namespace>/<name> <uid>
+    invite <instance> <namespace>/<name>
+
+The second form is an invitation, which lets the named object adopt the entry. An lldap admin may
+write an invitation by hand.
 """
 
 import enum
@@ -25,20 +30,23 @@ _INVITATION: Final = re.compile(f"invite {_WORD} {_KEY}")
 
 
 class Origin(enum.StrEnum):
-    """How an account came under an object: the first word of the mark."""
+    """Whether the owning object created or adopted its lldap account or group.
+
+    This is the first word of the owner attribute.
+    """
 
     CREATED = "created"
     ADOPTED = "adopted"
 
     @property
     def status_word(self) -> str:
-        """Return the word that status.origin uses."""
+        """The value as it is written in status.origin: `Created` or `Adopted`."""
         return self.value.capitalize()
 
 
 @dataclass(frozen=True, slots=True)
 class OwnerAttribute:
-    """A mark that an operator wrote."""
+    """A parsed value of `kubernetes-owner` that names the object which owns an lldap entry."""
 
     origin: Origin
     cluster: str
@@ -52,13 +60,13 @@ class OwnerAttribute:
 
     @property
     def key(self) -> str:
-        """Return the object's `namespace/name`."""
+        """The `namespace/name` of the owning object."""
         return f"{self.namespace}/{self.name}"
 
 
 @dataclass(frozen=True, slots=True)
 class Invitation:
-    """A mark that keeps an entry without an owner for one object."""
+    """A value of `kubernetes-owner` that lets only the named object adopt the lldap entry."""
 
     instance: str
     namespace: str
@@ -69,13 +77,16 @@ class Invitation:
 
     @property
     def key(self) -> str:
-        """Return the object's `namespace/name`."""
+        """The `namespace/name` of the invited object."""
         return f"{self.namespace}/{self.name}"
 
 
 @dataclass(frozen=True, slots=True)
 class UnknownOwner:
-    """A value that is not understood. It counts as the mark of another owner."""
+    """A value of `kubernetes-owner` that cannot be parsed.
+
+    The operator assumes that the lldap entry has another owner, and does not adopt it.
+    """
 
     text: str
 
@@ -86,11 +97,13 @@ class UnknownOwner:
 OwnerValue = OwnerAttribute | Invitation | UnknownOwner
 
 
-@functools.lru_cache(maxsize=1024)  # A reconcile asks for the same few values again and again.
+# The results are cached, because a reconcile parses the same few values many times.
+@functools.lru_cache(maxsize=1024)
 def parse(text: str) -> OwnerValue | None:
-    """Read one value of the mark attribute; nothing is raised, the empty text is no mark.
+    """Parse a value of the attribute `kubernetes-owner`. Return None for an empty value.
 
-    People type invitations: spaces too many do not count.
+    A malformed value gives an UnknownOwner instead of an exception. Extra spaces are ignored,
+    because admins type invitations by hand.
     """
     words = " ".join(text.split())
     if not words:
@@ -104,23 +117,28 @@ def parse(text: str) -> OwnerValue | None:
 
 
 def parse_owner(attributes: Mapping[str, Sequence[str]]) -> OwnerValue | None:
-    """Return the mark among the attributes of a user or a group of lldap."""
+    """Parse `kubernetes-owner` from an lldap entry's attributes. Return None if it is not set."""
     values = attributes.get(MARK_ATTRIBUTE)
     return parse(values[0]) if values else None
 
 
 def owner_uid(attributes: Mapping[str, Sequence[str]]) -> str | None:
-    """Return the uid in the mark, by which the cache finds the entries of an object."""
+    """Return the owning object's uid from an lldap entry's attributes, or None if it has none.
+
+    The in-memory copy of lldap indexes accounts and groups by this uid.
+    """
     owner_attr = parse_owner(attributes)
     return owner_attr.uid if isinstance(owner_attr, OwnerAttribute) else None
 
 
-# People cannot edit it, but LDAP shows it. If they remove it, the signed status brings it back.
+# The definition of `kubernetes-owner` in lldap's schema. Ordinary users cannot edit the attribute,
+# but LDAP searches show it. If an admin removes a value, the operator restores it from the owning
+# object's signed status.
 SHAPE = AttributeSchema(name=MARK_ATTRIBUTE, attribute_type=AttributeType.STRING)
 
 
 class OperatorAttribute:
-    """Makes sure that lldap's schema has an attribute of the operator's. It is thread-safe."""
+    """Adds an attribute that the operator needs to lldap's schema. It is thread-safe."""
 
     def __init__(
         self, client: Client, mirror: Mirror, shape: AttributeSchema, targets: Sequence[Target]
@@ -129,13 +147,14 @@ class OperatorAttribute:
         self._mirror = mirror
         self._shape = shape
         self._targets = targets
-        self._lock = threading.Lock()  # one thread adds it, the others wait for that
+        # The lock keeps several threads from adding the same attribute at once.
+        self._lock = threading.Lock()
 
     def ensure(self) -> None:
-        """Add what is missing.
+        """Add the attribute to lldap's user or group schema, wherever it is missing.
 
-        Raises ReasonedError UnsupportedServer where one of another shape is in the way, and what
-        lldap raises.
+        Raises ReasonedError with the reason UnsupportedServer if lldap has an attribute of that
+        name with another definition. Errors of the lldap client are raised too.
         """
         if all(map(self._is_on, self._targets)):
             return
@@ -145,7 +164,10 @@ class OperatorAttribute:
                 self._add(target)
 
     def _is_on(self, target: Target) -> bool:
-        """Tell whether the target has the attribute. Raises UnsupportedServer for a wrong shape."""
+        """Return whether lldap's user or group schema (`target`) has the attribute.
+
+        Raises ReasonedError with the reason UnsupportedServer if its definition differs.
+        """
         live = self._mirror.attribute(target, self._shape.name)
         if live is not None and live != self._shape:
             values = "list of Strings" if self._shape.is_list else "single String"

@@ -1,4 +1,4 @@
-"""Decides who owns a user or group of lldap, by its owner attribute or a signed status."""
+"""Decides which object owns an lldap account or group, by owner attribute or signed status."""
 
 from typing import Final
 
@@ -20,9 +20,10 @@ from lldap import Group, Mirror, User
 
 
 class Ownership:
-    """Decides who owns what. It writes nothing, and is thread-safe.
+    """Decides which LldapUser or LldapGroup owns an lldap entry (an account or a group).
 
-    It asks the API server for an object that a mark names and the informers do not have.
+    It writes nothing, and is thread-safe. It reads the informer cache and the in-memory copy of
+    lldap. Only the method `dead` sends a request to the API server.
     """
 
     def __init__(
@@ -34,10 +35,10 @@ class Ownership:
         self._signer = signer
         self._mirror = mirror
 
-    # --- what is ours --------------------------------------------------------------------
+    # --- Ownership of accounts and groups ---
 
     def new_owner_attribute(self, resource: Resource, origin: Origin) -> OwnerAttribute:
-        """Return the mark that names this object."""
+        """Build the value of `kubernetes-owner` that names this object as the owner."""
         settings = self._settings
         return OwnerAttribute(
             origin,
@@ -49,7 +50,11 @@ class Ownership:
         )
 
     def is_named_as_owner(self, resource: Resource, entry: Entry) -> bool:
-        """Tell whether the mark has this object's uid, and the entry is not in the recycle bin."""
+        """Return whether the lldap entry's owner attribute names this object.
+
+        The cluster, the instance and the uid must match. An entry in the recycle bin still has the
+        attribute of its deleted object, but the result for such an entry is False.
+        """
         return self._names_object(resource, parse_owner(entry.attributes)) and not recycle_state(
             entry
         )
@@ -68,44 +73,59 @@ class Ownership:
         )
 
     def is_ours(self, resource: Resource, entry: Entry) -> bool:
-        """Tell whether the object owns the entry, by the mark or else by its signed status.
+        """Return whether the object owns the lldap account or group.
 
-        The status counts if somebody has removed the mark, and if an older database has brought
-        back the mark of an object that is gone.
+        Normally the entry's owner attribute decides. If the entry has no current owner, a signed
+        status with the entry's uuid counts too. That covers an attribute that an admin has removed,
+        and a restored lldap backup whose attribute names an object that no longer exists.
         """
         if self.is_named_as_owner(resource, entry):
             return True
         return self.is_unowned(entry) and self.has_signed_status(resource, entry.uuid)
 
     def is_unowned(self, entry: Entry) -> bool:
-        """Tell from the caches whether no object, invitation or recycle bin holds the entry."""
+        """Return whether the lldap entry has no owner attribute, or one whose object is gone.
+
+        An entry that has an invitation or is in the recycle bin does not count as unowned. The
+        check uses the informer cache, which may lag behind the API server.
+        """
         owner_attr = parse_owner(entry.attributes)
         if isinstance(owner_attr, OwnerAttribute):
             return self.seems_dead(kind_of(entry), owner_attr) and not recycle_state(entry)
         return owner_attr is None
 
     def may_restore(self, resource: Resource, entry: Entry, state: RecycleState) -> bool:
-        """Tell whether the object may take the entry out of the recycle bin.
+        """Return whether the object may restore the account or group from the recycle bin.
 
-        A signed status counts too, because an older database may show an owned entry in the bin.
+        The object must be in the deleted object's namespace, be its named successor, or have the
+        entry's uuid in its signed status. The status counts because restoring an lldap backup can
+        put an entry that has an owner back into the recycle bin.
         """
         is_meant = state.is_for(resource) or self.has_signed_status(resource, entry.uuid)
         is_meant = is_meant and not self.is_namesake(resource, entry)
         return is_meant and state.is_of(self._settings) and not self.owns_group(resource)
 
     def is_namesake(self, resource: Resource, entry: Entry) -> bool:
-        """Tell whether the object's person was deleted in lldap, and this account is another's."""
+        """Return whether the account has the LldapUser's username but belongs to another person.
+
+        That happens when the LldapUser's own account was deleted in lldap, and a new account was
+        created with the same username and another e-mail address.
+        """
         is_other = is_namesake(self._settings, self._mirror, resource, entry)
         return is_other and not self.is_named_as_owner(resource, entry)
 
     def owns_group(self, resource: Resource) -> bool:
-        """Tell whether it is an LldapGroup that has a group, and so takes over no other one."""
+        """Return whether the object is an LldapGroup that already owns a group in lldap.
+
+        Such an LldapGroup must not take over a second group.
+        """
         return kind_of(resource) is not LLDAP_USER and bool(self.entries(resource))
 
     def group_in_bin(self, resource: Resource) -> Group | None:
-        """Return the group in the recycle bin that an LldapGroup may restore.
+        """Return the group in the recycle bin that the LldapGroup may restore, or None.
 
-        That is the one in its signed status, or else one with its name, if no group has that now.
+        The group in the LldapGroup's signed status is preferred. Otherwise a deleted group is found
+        by spec.displayName, but only if no group in lldap has that name now.
         """
         if kind_of(resource) is LLDAP_USER:
             return None
@@ -120,24 +140,36 @@ class Ownership:
     def namesake_in_bin(
         self, resource: Resource, entry: Entry
     ) -> tuple[Group, RecycleState] | None:
-        """Return the group that the object would restore if no new group had taken its name."""
+        """Return the group in the recycle bin that used to have the name of the group `entry`.
+
+        The object could restore that group if `entry` had not taken its name. The result includes
+        the group's recycle state, and is None if there is no such group.
+        """
         found = recycled_groups(self._mirror, name_of(entry)) if isinstance(entry, Group) else []
         return next(((g, s) for g in found if (s := recycle_state(g)) and s.is_for(resource)), None)
 
     def taken_from(self, owner: Resource, entry: Entry) -> str | None:
-        """Return the namespace that the account came from without a hand-over or an invitation."""
+        """Return the namespace from which the account was taken uninvited, or None.
+
+        This matters because the account's previous user may still have a refresh token.
+        """
         owner_attr = parse_owner(entry.attributes)
         is_others = isinstance(owner_attr, OwnerAttribute) and owner_attr.uid != owner.uid
-        if is_others and self.is_ours(owner, entry):  # The mark is from an older database.
+        # The signed status shows that `owner` owns the account, although the attribute names
+        # another object. The attribute comes from a restored lldap backup, so use the status.
+        if is_others and self.is_ours(owner, entry):
             return owner.status.get(TAKEN_FROM)
         return taken_from(self._settings, owner, entry)
 
     def owner(self, entry: Entry) -> Resource | None:
-        """Return the object of this instance that owns the entry, even a deleted or paused one."""
+        """Return the object of this instance that owns the lldap entry, or None.
+
+        The object may be paused or being deleted.
+        """
         kind, owner_attr = kind_of(entry), parse_owner(entry.attributes)
-        if isinstance(
-            owner_attr, OwnerAttribute
-        ):  # A group's object may ask for another name by now.
+        if isinstance(owner_attr, OwnerAttribute):
+            # Look the object up by metadata.name first, because an LldapGroup's spec.displayName
+            # may no longer match the group's name in lldap.
             named = self._cache.get(kind, owner_attr.namespace, owner_attr.name)
             if named and self.is_named_as_owner(named, entry):
                 return named if instance_of(named.raw) == self._settings.instance else None
@@ -145,9 +177,10 @@ class Ownership:
         return next((each for each in competitors if self.is_ours(each, entry)), None)
 
     def entries(self, resource: Resource) -> list[Entry]:
-        """List the cached entries that the object owns, whatever their names.
+        """List the accounts or groups that the object owns, from the in-memory copy of lldap.
 
-        There are two groups if lldap carried out a creation late, after the name was edited.
+        Groups are found by owner and id, whatever their names. An LldapGroup can own two groups if
+        lldap carried out a delayed create request after spec.displayName had been edited.
         """
         if kind_of(resource) is LLDAP_USER:
             user = self._mirror.user(lldap_name_of(resource))
@@ -159,7 +192,11 @@ class Ownership:
         return [group for _, group in by_id if self.is_ours(resource, group)]
 
     def is_restored(self, resource: Resource, entry: Entry) -> bool:
-        """Tell whether the mark is that of an earlier object with this namespace and name."""
+        """Return whether the object was re-created, and the lldap entry still names its old uid.
+
+        That happens when objects are restored from a backup. The owner attribute then has this
+        object's namespace and name, but the uid of an object that no longer exists.
+        """
         owner_attr = parse_owner(entry.attributes)
         return (
             isinstance(owner_attr, OwnerAttribute)
@@ -168,35 +205,40 @@ class Ownership:
         )
 
     def has_any(self, resource: Resource) -> bool:
-        """Tell whether some cached user or group has this object's mark."""
+        """Return whether the owner attribute of any cached account or group names this object."""
         mirror, uid = self._mirror, resource.uid
         found: list[User | Group] = [*mirror.users_by_index(uid), *mirror.groups_by_index(uid)]
         return any(self._names_object(resource, parse_owner(each.attributes)) for each in found)
 
     def origin(self, resource: Resource, entry: Entry) -> Origin | None:
-        """Return whether the entry was created or adopted, by the mark or the signed status."""
+        """Return whether the object created or adopted the lldap entry, or None if unknown.
+
+        The origin is read from the owner attribute. For an entry without a current owner, it is
+        read from the object's signed status.
+        """
         owner_attr = parse_owner(entry.attributes)
         if isinstance(owner_attr, OwnerAttribute) and self.is_named_as_owner(resource, entry):
             return owner_attr.origin
         return self.signed_origin(resource, entry) if self.is_unowned(entry) else None
 
     def signed_origin(self, resource: Resource, entry: Entry) -> Origin | None:
-        """Return the origin in the object's status, if the status is signed for this entry."""
+        """Return status.origin if the status is validly signed for this lldap entry, else None."""
         return origin_in_status(resource) if self.has_signed_status(resource, entry.uuid) else None
 
-    # --- the signed status -----------------------------------------------------------------
+    # --- The signature in an object's status ---
 
     def sign(self, resource: Resource, uuid: str, origin: Origin | None) -> str | None:
-        """Return the signature of an entry's uuid and origin, or None without a key.
+        """Return the status signature for an lldap entry's uuid and origin, or None without a key.
 
-        The origin is signed because a mark that somebody removed is put back with it.
+        The origin is signed too, because the operator copies status.origin into the owner attribute
+        when it restores a removed attribute.
         """
         return self._signer.sign(
             resource.uid, self._settings.instance, _signed_values(uuid, origin)
         )
 
     def has_signed_status(self, resource: Resource, uuid: str) -> bool:
-        """Tell whether the signed status says that the object owns the entry with this uuid."""
+        """Return whether the object's status has this uuid, this lldap and a valid signature."""
         status = resource.recorded
         return (
             status.get("uuid") == uuid
@@ -205,7 +247,7 @@ class Ownership:
         )
 
     def has_valid_signature(self, resource: Resource) -> bool | None:
-        """Tell whether the signature of the status is valid, or return None if it has none."""
+        """Return whether the signature in status.seal is valid, or None if the status has none."""
         return None if resource.recorded.get("seal") is None else self._verify(resource)
 
     def _verify(self, resource: Resource) -> bool:
@@ -216,12 +258,17 @@ class Ownership:
         )
 
     def deletion_policy(self, resource: Resource, entry: Entry | None) -> DeletionPolicy:
-        """Return what deleting the object does in lldap, unless the operator is uninstalled.
+        """Return whether deleting the object deletes or retains its account or group in lldap.
 
-        Without deletionPolicy in the spec, what the operator created is deleted and what it adopted
-        stays. The mark says which, also to a restored object that has not taken its entry back yet.
-        If the mark cannot be read, a status that says "adopted" is believed; anything else means
-        Delete, and the mark is read again before that.
+        spec.deletionPolicy decides if it is set. Otherwise an entry that the operator created is
+        deleted, and an adopted entry is retained. The owner attribute records that origin. It also
+        counts for an object that was restored from a backup and does not own its entry again yet.
+
+        If the owner attribute gives no origin, an unsigned status.origin of Adopted is trusted,
+        because Retain destroys nothing. Any other status gives Delete, so the caller must read the
+        entry from lldap again before deleting it.
+
+        This method does not check whether the operator is being uninstalled.
         """
         word = resource.spec.get("deletionPolicy")
         if word in set(DeletionPolicy):
@@ -233,12 +280,13 @@ class Ownership:
             origins.append(former.origin if former else None)
         return DeletionPolicy.RETAIN if Origin.ADOPTED in origins else DeletionPolicy.DELETE
 
-    # --- dead marks ----------------------------------------------------------------------------
+    # --- Owner attributes that name an object which no longer exists ---
 
     def dead(self, kind: Kind, owner_attr: OwnerAttribute) -> bool:
-        """Ask the API server whether the object in a mark is gone.
+        """Return whether the object that an owner attribute names no longer exists.
 
-        Raises what the REST client raises: without a clear answer the object counts as there.
+        If the informer cache lacks an object of this cluster, the API server has to confirm that
+        the object is gone. Errors of that request are raised, so an outage never frees an entry.
         """
         elsewhere = owner_attr.cluster != self._settings.cluster
         return self.seems_dead(kind, owner_attr) and (
@@ -246,7 +294,11 @@ class Ownership:
         )
 
     def seems_dead(self, kind: Kind, owner_attr: OwnerAttribute) -> bool:
-        """Tell from the informers' caches whether the object in a mark is gone."""
+        """Return whether the owner in the attribute is gone, according to the informer cache.
+
+        An owner of this instance in another cluster counts as gone if LLDAP_DEAD_CLUSTERS lists
+        that cluster. Any other owner that this operator does not watch is assumed to exist.
+        """
         settings = self._settings
         if owner_attr.instance != settings.instance:
             return False
@@ -267,9 +319,9 @@ class Ownership:
         return self._is_owner(Resource(found), owner_attr)
 
     def count_dead_owners(self) -> int:
-        """Count the users and groups whose owner is gone, except those in the recycle bin.
+        """Count the accounts and groups whose owning object is gone, outside the recycle bin.
 
-        The count is for a metric. Nothing in lldap is changed because of it.
+        The count is only exported as a metric, and causes no change in lldap.
         """
         mirror = self._mirror
         if not mirror.loaded:
@@ -278,9 +330,10 @@ class Ownership:
         return sum(bool(parse_owner(each.attributes)) and self.is_unowned(each) for each in entries)
 
     def _is_owner(self, found: Resource, owner_attr: OwnerAttribute) -> bool:
-        """Tell whether the object is the one in the mark and still belongs to this instance.
+        """Return whether `found` has the owner attribute's uid and still belongs to this instance.
 
-        An object that changed its instance while lldap was down has left its mark there.
+        An object that moved to another instance while lldap was down is still named in the owner
+        attribute, but no longer counts as the owner.
         """
         served = service(found, self._settings.instance) is not Service.FOREIGN
         return found.uid == owner_attr.uid and served
@@ -294,7 +347,7 @@ def moved_command(instance: str, resource: Resource) -> str:
 
 
 def origin_in_status(resource: Resource) -> Origin | None:
-    """Return the origin in the status, which anybody may have written."""
+    """Return status.origin without verifying its signature, so the value may be forged."""
     return _BY_STATUS_WORD.get(str(resource.recorded.get("origin")))
 
 

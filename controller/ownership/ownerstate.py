@@ -1,4 +1,4 @@
-"""Says whether a user or group of lldap has an object, for the commands that report on that."""
+"""Classifies lldap accounts and groups by their owner, for the reports of the command line."""
 
 import enum
 
@@ -8,13 +8,17 @@ from controller.ownership.ownerattribute import OwnerAttribute, UnknownOwner, pa
 
 
 class OwnerState(enum.Enum):
-    """Who has an entry, as one operator sees it."""
+    """The ownership of an lldap account or group, as one instance of the operator sees it."""
 
     OWNED = enum.auto()
-    NAMED = enum.auto()  # An object asks for the entry, but does not own it.
-    OTHER_CLUSTER = enum.auto()  # That cluster may be running, or may be gone.
-    UNWATCHED = enum.auto()  # The owner is of another instance, or of an unwatched namespace.
-    UNREADABLE = enum.auto()  # The owner attribute is not understood.
+    # An object's spec names the account or group, but the object does not own it.
+    NAMED = enum.auto()
+    # The owner is in another cluster, which may or may not still exist.
+    OTHER_CLUSTER = enum.auto()
+    # The owner belongs to another instance or an unwatched namespace, or the cluster was not read.
+    UNWATCHED = enum.auto()
+    # The value of the attribute `kubernetes-owner` cannot be parsed.
+    UNREADABLE = enum.auto()
     ABANDONED = enum.auto()  # The owner attribute names an object that no longer exists.
     FREE = enum.auto()  # The entry has no owner attribute, or only an invitation.
 
@@ -22,9 +26,11 @@ class OwnerState(enum.Enum):
 def owner_state(
     entry: Entry, settings: Settings | None, *, is_owned: bool, is_named: bool = False
 ) -> OwnerState:
-    """Return the entry's state. Without `settings`, the cluster was not read.
+    """Classify the ownership of an lldap account or group.
 
-    The caller says whether one of the objects that it has read owns the entry, or has its name.
+    `settings` is None if the command has not read the cluster. `is_owned` says whether one of the
+    objects that the caller has read owns the entry. `is_named` says whether the spec of one of
+    those objects names the entry.
     """
     owner_attr = parse_owner(entry.attributes)
     if isinstance(owner_attr, UnknownOwner):

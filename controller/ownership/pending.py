@@ -1,4 +1,4 @@
-"""Remembers what this process has created in lldap, until the object's status says so."""
+"""Remembers what this process has created in lldap, until the object's status records it."""
 
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -9,84 +9,100 @@ from controller.kubernetes.client import Kube
 
 
 class Fact(Protocol):
-    """Something that a reconcile made in lldap."""
+    """An account, group or attribute that a reconcile has created in lldap."""
 
     def is_in_status(self, status: Object) -> bool:
-        """Tell whether the stored status says so."""
+        """Return whether the object's stored status already records this creation."""
 
 
 @dataclass(frozen=True, slots=True)
 class MadeAccount:
-    """A user or group with this uuid, in which these fields and attributes were set."""
+    """An lldap account or group that was just created for an object, or handed over to it.
+
+    `names` has the fields and attributes that the operator has set on the account or group.
+    """
 
     uuid: str
     names: frozenset[str]
 
     def is_in_status(self, status: Object) -> bool:
-        """Tell whether the status has the uuid and the names."""
+        """Return whether the status has this uuid and the field `managed`."""
         return status.get("uuid") == self.uuid and "managed" in status
 
 
 @dataclass(frozen=True, slots=True)
 class MadeAttribute:
-    """An attribute, in the lldap that this uuid stands for."""
+    """An attribute that was just added to the schema of the lldap server with the uuid `server`."""
 
     server: str | None
 
     def is_in_status(self, status: Object) -> bool:
-        """Tell whether the status names that lldap."""
+        """Return whether status.server names the lldap server that got the new attribute."""
         return status.get("server") == self.server
 
 
 class PendingStatuses:
-    """Holds what the statuses do not say yet. One thread at a time works on an object.
+    """Remembers creations in lldap that are not recorded in their object's status yet.
 
-    The API server refuses the status after a creation if the object was edited meanwhile. Without
-    the memory of what was made, the next reconcile would not know what it may remove. It is lost
-    when the process ends; then lldap and the statuses must do.
+    If an object is edited during the reconcile that creates its account, the API server rejects the
+    status update. Without this class, the next reconcile would not know which fields the operator
+    has set and may therefore clear. The data is only in memory, so after a restart the operator
+    relies on lldap and the stored statuses.
 
-    `server` gives the uuid of this operator's lldap.
+    Only one thread at a time may call the methods for a given object. `server` returns the uuid
+    that identifies this operator's lldap server.
     """
 
     def __init__(self, kube: Kube, server: Callable[[], str | None]) -> None:
         self._kube = kube
         self._server = server
-        self._made: dict[str, Fact] = {}  # Each stays until the status has it.
-        self._servers: dict[str, str] = {}  # The value of status.server that was written last.
+        # The creations in lldap, by object uid. Each is dropped once the status records it.
+        self._made: dict[str, Fact] = {}
+        # The value of status.server that this process wrote last, by object uid.
+        self._servers: dict[str, str] = {}
 
     def made(self, resource: Resource, fact: Fact) -> None:
-        """Remember something that was created for the object, and not merely found."""
+        """Remember a creation in lldap for the object. Do not call this for an adopted entry."""
         self._made[resource.uid] = fact
 
     def get(self, resource: Resource) -> Fact | None:
-        """Return what was created for the object and is not in its status yet."""
+        """Return the creation in lldap that the object's status does not record yet, or None."""
         return self._made.get(resource.uid)
 
     def note(self, resource: Resource, error: BaseException | None = None) -> None:
-        """Learn from a status that was just written, or whose write has failed."""
+        """Update the remembered data after a write of the object's status.
+
+        `error` is the exception if the write has failed.
+        """
         if error is not None:
             if resource.status.get("server") != self._servers.get(resource.uid):
-                # The new value may be stored all the same, and must not pass for a rival's.
+                # The write may have been stored despite the error. Forget the previous
+                # status.server, or `contested` would mistake the new value for another operator's.
                 self._servers.pop(resource.uid, None)
             return
         status = resource.recorded
         fact = self.get(resource)
         if fact is not None and fact.is_in_status(status):
-            self._made.pop(resource.uid, None)  # The object may be gone by now.
+            # `forget` may have removed the uid meanwhile, if the object was deleted.
+            self._made.pop(resource.uid, None)
         if status.get("server") is not None and status["server"] == self._server():
             self._servers[resource.uid] = status["server"]
 
     def forget(self, uid: str) -> None:
-        """Drop an object that is gone, or that belongs to another instance."""
+        """Forget an object that was deleted or now belongs to another instance."""
         self._made.pop(uid, None)
         self._servers.pop(uid, None)
 
     def contested(self, resource: Resource) -> bool:
-        """Tell whether another operator of this instance, with another lldap, wrote the status.
+        """Return whether a second operator with another lldap server has overwritten the status.
 
-        The two would overwrite each other for ever. After a restart the first write decides anew.
-        The informer may lag behind, so the API server is asked first. Raises StaleObject if it
-        lagged, ObjectGone, and what the REST client raises.
+        Two operators with the same instance name would overwrite each other's status for ever. This
+        is detected when status.server differs from the value that this process wrote last, so after
+        a restart it takes one write to detect it again.
+
+        The informer cache may lag, so a difference is confirmed with the API server. Raises
+        StaleObject if the cache did lag, ObjectGone if the object was deleted, and the errors of
+        the REST client.
         """
         if not self._differs(resource):
             return False

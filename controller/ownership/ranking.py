@@ -1,4 +1,4 @@
-"""Decides which of several objects gets something that they all claim."""
+"""Ranks objects that compete for one thing, such as a name in lldap or a generated Secret."""
 
 from collections.abc import Callable, Iterable
 
@@ -8,8 +8,10 @@ from controller.harness import Resource
 def rank_candidates(
     candidates: Iterable[Resource], holds: Callable[[Resource], bool] = lambda _: False
 ) -> list[Resource]:
-    """Sort the winner first: an object that `holds` the thing, then the oldest, then by name.
+    """Sort competing objects so that the winner comes first.
 
-    Pass only objects that may have the thing: one that may not must never block one that may.
+    Objects for which `holds` returns True come first. Ties are broken by age, oldest first, and
+    then by `namespace/name`. Pass only eligible objects, because an ineligible object could
+    otherwise win and block an eligible one.
     """
     return sorted(candidates, key=lambda each: (not holds(each), each.created, each.key))

@@ -1,4 +1,4 @@
-"""Limits how many deletions a namespace makes in lldap each minute."""
+"""Limits how many deletions in lldap the objects of one namespace can cause each minute."""
 
 import bisect
 import threading
@@ -9,27 +9,38 @@ from controller.api.reasons import Reason
 from controller.harness import Resource, fail
 
 WINDOW_SECONDS = 60.0
-SOON_SECONDS = 1.0  # a turn that has come is asked for again after this
+# The shortest time that a rate-limited deletion waits before it is retried.
+SOON_SECONDS = 1.0
 VARIABLE = "LLDAP_MAX_DELETIONS_PER_MINUTE"
 
 
 class DeletionRateLimiter:
-    """Allows `per_minute` deletions a minute in each namespace; 0 is no limit. It is thread-safe.
+    """Allows `per_minute` deletions a minute in each namespace. It is thread-safe.
 
-    An object over the limit is told when to ask again. Namespaces do not wait for each other.
+    A `per_minute` of 0 means no limit. A deletion over the limit gets a place in a queue and a time
+    at which to retry. Each namespace has its own limit and queue.
     """
 
     def __init__(self, per_minute: int, monotonic: Callable[[], float]) -> None:
         self._per_minute = per_minute
         self._monotonic = monotonic
-        self._lock = threading.Lock()  # guards all below
-        self._passed: dict[str, str] = {}  # in the last minute: the namespace by uid
-        self._recent: dict[str, deque[float]] = {}  # their times, by namespace
-        self._tickets: dict[str, int] = {}  # of those that wait, by uid
-        self._waiting: dict[str, list[int]] = {}  # the same by namespace, ascending
+        # The lock guards the four dictionaries below.
+        self._lock = threading.Lock()
+        # The namespace of each object whose deletion was allowed in the last minute, by uid.
+        self._passed: dict[str, str] = {}
+        # The times of the deletions that were allowed in the last minute, by namespace.
+        self._recent: dict[str, deque[float]] = {}
+        # The ticket number of each waiting deletion, by uid. Lower numbers are ahead in the queue.
+        self._tickets: dict[str, int] = {}
+        # The ticket numbers of the waiting deletions in ascending order, by namespace.
+        self._waiting: dict[str, list[int]] = {}
 
     def pass_or_wait(self, resource: Resource, label: str, loss: str = "") -> None:
-        """Go on with one deletion, or raise ReasonedError Deleting with the place in the queue."""
+        """Count one deletion against the rate limit, or raise an error if it has to wait.
+
+        The error is a ReasonedError with the reason Deleting, the place in the queue and a retry
+        time.
+        """
         place, seconds = self.take(resource)
         if place:
             raise fail(
@@ -41,13 +52,18 @@ class DeletionRateLimiter:
             )
 
     def take(self, resource: Resource) -> tuple[int, float]:
-        """Return the place in the queue and the seconds until its turn; place 0 means now."""
+        """Try to admit a deletion, and return its place in the queue and the seconds to wait.
+
+        Place 0 means that the deletion may go ahead now, and has been counted against the limit.
+        """
         if not self._per_minute:
             return 0, 0.0
         uid, namespace, now = resource.uid, resource.namespace, self._monotonic()
         with self._lock:
             self._forget_old_locked(now)
-            if uid in self._passed:  # This is a retry of a deletion that has had its turn.
+            # This deletion was already allowed in the last minute, so its retry does not count
+            # again.
+            if uid in self._passed:
                 return 0, 0.0
             recent = self._recent.setdefault(namespace, deque())
             if len(recent) < self._per_minute:
@@ -65,13 +81,13 @@ class DeletionRateLimiter:
             return place + 1, max(SOON_SECONDS, turn - now)
 
     def forget(self, namespace: str, uid: str) -> None:
-        """Take an object that no longer waits out of the queue."""
+        """Remove an object from the queue of waiting deletions."""
         with self._lock:
             self._leave_locked(namespace, uid)
 
     @property
     def waiting(self) -> int:
-        """Count the deletions that wait."""
+        """The number of deletions that are waiting because of the rate limit."""
         with self._lock:
             return len(self._tickets)
 

@@ -1,7 +1,8 @@
-"""The attribute kubernetes-recycle-bin, by which lldap says that an entry is in the recycle bin.
+"""Defines the lldap attribute `kubernetes-recycle-bin`, which puts an entry in the recycle bin.
 
-The entry keeps the owner attribute of its deleted object, so that older releases and other clusters
-still see whose it was. Each value of this attribute is a word and its argument:
+An account or group in the recycle bin stays in lldap for a while after its object was deleted. It
+keeps the owner attribute of that object, so that older releases and other clusters still see who
+owned it. Each value of `kubernetes-recycle-bin` is a keyword and its argument:
 
     uid 0f1d…c9
     deleted-at 2030-06-30T17:00:00Z
@@ -24,10 +25,13 @@ still see whose it was. Each value of this attribute is a word and its argument:
     retained-member 90aa…3c
     lost-group payroll
 
-Words that a release does not know mean nothing to it. So a held entry has its two times in `held`,
-and the year 9999 in their place: a rollback destroys no password.
-The attribute counts only while `uid` is the one in the owner attribute. So it loses its meaning
-when an older release, `release` or an lldap admin changes the owner.
+A release ignores keywords that it does not know. So while a deletion is held for confirmation, its
+original times are stored in `held`, and `lock-out-at` and `delete-at` are set to the year 9999. An
+older release then does not destroy the password after a rollback. If the account has `expires-at`,
+`lock-out-at` is set to that time instead.
+
+The attribute is ignored unless `uid` matches the owner attribute. So an entry leaves the recycle
+bin when an older release, the command `release` or an lldap admin changes its owner.
 """
 
 import datetime
@@ -49,7 +53,9 @@ from lldap import AttributeSchema, AttributeType, Group, Mirror, User
 from lldap.names import group_key
 
 BIN_SHAPE: Final = AttributeSchema(RECYCLE_BIN_ATTRIBUTE, AttributeType.STRING, is_list=True)
-MAX_BYTES: Final = 60_000  # MariaDB keeps 64 KiB of an attribute.
+# The size limit for all values of `kubernetes-recycle-bin` together. With MariaDB, lldap can store
+# at most 64 KiB in one attribute.
+MAX_BYTES: Final = 60_000
 RENAMED_PREFIX: Final = "recycle-bin-"
 _NEVER: Final = datetime.datetime(9999, 1, 1, tzinfo=datetime.UTC)
 _BYTES_PER_VALUE: Final = 8  # lldap stores the length before each value of a list.
@@ -58,13 +64,20 @@ Attributes = Mapping[str, Sequence[str]]
 
 
 class Remembered(NamedTuple):
-    """A group of an account, or a member of a group, that no manifest would bring back."""
+    """A membership that is saved so that restoring an entry from the recycle bin can re-add it.
+
+    For a deleted account it names a group, and for a deleted group it names a member. Only
+    memberships that no manifest would re-create are saved.
+    """
 
     uuid: str
     group_id: int = 0
-    """It is 0 for a member."""
+    """The group's id in lldap, or 0 if `uuid` identifies a member of a deleted group."""
     is_retained: bool = False
-    """A deleted object left it behind. It comes back only while its reason is still recorded."""
+    """Whether a deleted object left the membership behind, rather than an admin adding it by hand.
+
+    Such a membership is restored only if the account's `kubernetes-grants` still lists the group.
+    """
 
     def __str__(self) -> str:
         words = f"group {self.group_id}" if self.group_id else "member"
@@ -72,7 +85,7 @@ class Remembered(NamedTuple):
 
 
 class Held(NamedTuple):
-    """The times that an entry had before the guard against mass deletion held it."""
+    """The lock-out and deletion times that applied before a mass deletion was put on hold."""
 
     lock_out_at: datetime.datetime
     delete_at: datetime.datetime
@@ -80,7 +93,7 @@ class Held(NamedTuple):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class RecycleState:
-    """The state of a user or group in the recycle bin."""
+    """The state of an account or group in the recycle bin, from `kubernetes-recycle-bin`."""
 
     owner_attr: OwnerAttribute
     """The owner attribute, which names the deleted object."""
@@ -90,35 +103,44 @@ class RecycleState:
     lock_out_at: datetime.datetime
     delete_at: datetime.datetime
     expires_at: datetime.datetime | None = None
-    """spec.expiresAt of the deleted object, which nothing holds back."""
+    """spec.expiresAt of the deleted object, or None. It applies even while the deletion is held."""
     held: Held | None = None
     is_confirmed: bool = False
-    """The deletion was held, and goes ahead."""
+    """Whether the guard against mass deletion had held this deletion, and it was then confirmed."""
     successor: str = ""
-    """The `namespace/name` in the deleted object's successor annotation."""
+    """The `namespace/name` in the deleted object's successor annotation, or empty without one."""
     secret: str = ""
-    """The name of the account's generated Secret."""
+    """The name of the Secret with the account's generated password, or empty if there is none."""
     is_locked_out: bool = False
-    """The lock-out has begun: the account is being disabled, or the group is renamed."""
+    """Whether the operator has begun to disable the account, or to rename the group."""
     is_emptied: bool = False
-    """The group's members are remembered and being removed. 0.3.0 only renamed a group."""
+    """Whether the group's members were saved in `memberships` and their removal has begun.
+
+    This is separate from `is_locked_out`, because release 0.3.0 renamed groups but kept members.
+    """
     emails: frozenset[str] = frozenset()
     """The addresses that the account had before it was disabled."""
     managed: frozenset[str] = frozenset()
-    """status.managed of the deleted object."""
+    """status.managed of the deleted object, which lists the fields that the operator had set."""
     attributes_to_delete: frozenset[str] = frozenset()
-    """The attributes whose LldapAttributeSchema was deleted during this entry's delay."""
+    """The attributes whose LldapAttributeSchema was deleted during this entry's deletion delay.
+
+    They are removed from lldap's schema after the delay, so that an earlier restore loses no value.
+    """
     memberships: frozenset[Remembered] = frozenset()
     lost_groups: frozenset[str] = frozenset()
-    """status.lostGroups of the deleted object."""
+    """status.lostGroups of the deleted object: groups that the account lost by being disabled."""
 
     @property
     def had_expired(self) -> bool:
-        """Whether spec.expiresAt, and not the deletion, ends the account's access."""
+        """Whether the account's spec.expiresAt is at or before the deletion's lock-out time."""
         return self.expires_at is not None and self.expires_at <= self.lock_out_at
 
     def values(self) -> tuple[str, ...]:
-        """Return the values of the attribute. The last ones are left out if they do not fit."""
+        """Serialize the state as the values of the lldap attribute `kubernetes-recycle-bin`.
+
+        Values at the end of the list are dropped if the total size would exceed MAX_BYTES.
+        """
         words = {
             "uid": self.owner_attr.uid,
             "deleted-at": format_time(self.deleted_at),
@@ -145,12 +167,18 @@ class RecycleState:
         return tuple(each for each, size in zip(values, sizes, strict=True) if size <= MAX_BYTES)
 
     def hold(self) -> "RecycleState":
-        """Return the state in which the delay lasts until somebody confirms the deletion."""
+        """Return a copy of the state in which the deletion waits until an admin confirms it.
+
+        The account is still locked out at its spec.expiresAt, if it has one.
+        """
         held = Held(self.lock_out_at, self.delete_at)
         return replace(self, held=held, lock_out_at=self.expires_at or _NEVER, delete_at=_NEVER)
 
     def confirm(self, now: datetime.datetime) -> "RecycleState":
-        """Return the state in which a held deletion acts now, with its whole period in the bin."""
+        """Return a copy of the state in which a held deletion goes ahead.
+
+        The lock-out is due now, and the entry's full period in the recycle bin starts from now.
+        """
         assert self.held is not None
         lock_out_at = now.replace(microsecond=0)
         delete_at = lock_out_at + (self.held.delete_at - self.held.lock_out_at)
@@ -159,11 +187,14 @@ class RecycleState:
         )
 
     def is_of(self, settings: Settings) -> bool:
-        """Tell whether this operator looks after the entry."""
+        """Return whether the deleted object belonged to this operator's cluster and instance.
+
+        A cluster in LLDAP_DEAD_CLUSTERS counts as this cluster.
+        """
         return settings.is_responsible_for(self.owner_attr.cluster, self.owner_attr.instance)
 
     def is_for(self, resource: Resource) -> bool:
-        """Tell whether the object is in the entry's namespace, or is its named successor."""
+        """Return whether `resource` is in the deleted object's namespace, or is its successor."""
         return resource.namespace == self.owner_attr.namespace or resource.key == self.successor
 
 
@@ -181,7 +212,10 @@ def recycled_entries(
 
 
 def index_key(attributes: Attributes) -> str | None:
-    """Return the key by which the cache finds an entry: its owner's uid, or its name in the bin."""
+    """Return the key under which the in-memory copy of lldap indexes an account or group.
+
+    The key is the owning object's uid. An entry in the recycle bin is indexed by its original name.
+    """
     state = _parse(attributes)
     return _name_key(state.name) if state else owner_uid(attributes)
 
@@ -194,28 +228,37 @@ def recycled_groups(mirror: Mirror, name: str) -> list[Group]:
 
 
 def is_past_delay(entry: Entry) -> bool:
-    """Tell whether the entry is in the recycle bin, and its lock-out has begun."""
+    """Return whether the entry is in the recycle bin and its lock-out has begun.
+
+    The lock-out disables an account, or renames and empties a group, after the deletion delay.
+    """
     state = recycle_state(entry)
     return state is not None and state.is_locked_out
 
 
 def bin_key(entry: Entry) -> str:
-    """Return the entry's key in the work queue of its kind."""
+    """Return the work queue key under which an entry in the recycle bin is reconciled."""
     return f"{RECYCLE_BIN_NAMESPACE}/{entry.id}"
 
 
 def lldap_name_in_bin(entry: Entry, state: RecycleState) -> str:
-    """Return the name by which an object asks for the entry, as lldap compares it."""
+    """Return the normalized name that the account or group had before it was deleted."""
     return entry.id if isinstance(entry, User) else group_key(state.name)
 
 
 def leftover_attributes(entry: Entry, state: RecycleState) -> list[str]:
-    """List the attributes whose deletion from lldap's schema waits for this entry."""
+    """List the attributes that the entry still has and whose LldapAttributeSchema was deleted.
+
+    They stay in lldap's schema until the deletion delay of this entry in the recycle bin is over.
+    """
     return sorted(state.attributes_to_delete & entry.attributes.keys())
 
 
 def deleted_object(entry: Entry, state: RecycleState) -> Resource:
-    """Return a stand-in for the deleted object, for its events and its generated Secret."""
+    """Build a stand-in for the deleted LldapUser or LldapGroup of an entry in the recycle bin.
+
+    The stand-in has enough fields to record events and to find the account's generated Secret.
+    """
     owner_attr, spec = state.owner_attr, {}
     if state.secret:
         secret = {"passwordSecretRef": {"name": state.secret}}
@@ -226,12 +269,12 @@ def deleted_object(entry: Entry, state: RecycleState) -> Resource:
 
 
 def describe_recycled(entry: Entry, state: RecycleState) -> str:
-    """Name the entry as people knew it."""
+    """Return a label such as "group staff", with the name that the entry had before deletion."""
     return f"{'user' if isinstance(entry, User) else 'group'} {state.name}"
 
 
 def describe_stay(entry: Entry, state: RecycleState) -> str:
-    """Say in whose recycle bin the entry is, and until when."""
+    """Return a sentence that says in which namespace's recycle bin the entry is, and until when."""
     owner_attr = state.owner_attr
     instance = (
         "" if owner_attr.instance == DEFAULT_INSTANCE else f", instance {owner_attr.instance}"
@@ -244,17 +287,24 @@ def describe_stay(entry: Entry, state: RecycleState) -> str:
 
 
 def describe_time(state: RecycleState, moment: datetime.datetime) -> str:
-    """Name one of the entry's times, for the place after "until"."""
+    """Format a lock-out or deletion time so that it can follow the word "until" in a message.
+
+    A held deletion has no fixed time, so the text then refers to its confirmation.
+    """
     return "its held deletion is confirmed" if state.held else format_time(moment)
 
 
 def deletions_command(state: RecycleState) -> str:
-    """Return the command that lists the held deletions."""
+    """Return the command that lists the deletions which are waiting for an admin's confirmation."""
     return commands.command_line("deletions", instance=state.owner_attr.instance)
 
 
 def describe_delay(entry: Entry, what: str) -> str:
-    """Say when an entry in the recycle bin gives up `what`. Return "" if it holds nothing."""
+    """Return a sentence that says until when an entry in the recycle bin keeps `what`.
+
+    `what` is a phrase such as "its e-mail address". The result is empty if the entry is not in the
+    recycle bin, or if its lock-out has begun.
+    """
     state = recycle_state(entry)
     if state is None or state.is_locked_out:
         return ""
@@ -265,7 +315,7 @@ def describe_delay(entry: Entry, what: str) -> str:
 
 
 def purge_command(entry: Entry, state: RecycleState) -> str:
-    """Return the command that deletes this entry at once."""
+    """Return the command that permanently deletes this entry from the recycle bin now."""
     return commands.purge_command(kind_of(entry), state.name, state.owner_attr.instance)
 
 
@@ -275,11 +325,15 @@ def format_time(moment: datetime.datetime) -> str:
 
 
 def _name_key(name: str) -> str:
-    return f"recycle bin {group_key(name)}"  # No uid has a space.
+    # The key contains spaces, so it cannot collide with the uids in the same index.
+    return f"recycle bin {group_key(name)}"
 
 
 def _parse(attributes: Attributes) -> RecycleState | None:
-    """Read the attribute. One that is not understood means nothing, so it deletes nothing."""
+    """Parse `kubernetes-recycle-bin`. Return None if the attribute is missing or malformed.
+
+    An entry with a malformed attribute is not treated as in the recycle bin, so it is not deleted.
+    """
     if RECYCLE_BIN_ATTRIBUTE not in attributes:
         return None
     owner_attr = parse_owner(attributes)
@@ -303,7 +357,9 @@ def _parse_values(values: tuple[str, ...], owner_attr: OwnerAttribute) -> Recycl
         return frozenset(text for word, text in pairs if word == wanted)
 
     first, last = map(parse_expiry, words.get("held", "").partition(" ")[::2])
-    if delete == _NEVER and not (first and last):  # An older release has dropped the word.
+    # The deletion is held, but an older release has rewritten the attribute without the value
+    # `held`. The original times are lost, so assume seven days in the recycle bin.
+    if delete == _NEVER and not (first and last):
         first, last = deleted, deleted + datetime.timedelta(days=7)
     return RecycleState(
         expires_at=parse_expiry(words.get("expires-at")),

@@ -1,7 +1,7 @@
-"""Tells objects how to get an entry that a deleted object has left, or why they cannot.
+"""Checks and explains whether an object can get an lldap entry that a deleted object has left.
 
-A username outlives its person, and so do the account's uuid, keys and groups. The e-mail address
-tells a person who returns from a new one with the same username.
+A username can be given to a new person, who must not inherit the old account's uuid, keys and
+groups. The operator compares e-mail addresses to distinguish a returning person from a new one.
 """
 
 from collections.abc import Sequence
@@ -29,11 +29,15 @@ from controller.ownership.recyclestate import (
 from lldap import Mirror, User
 from lldap.names import email_key
 
-_EMAIL_BYTES = 320  # This is the most that SMTP allows.
+# The maximum length of an e-mail address that SMTP allows.
+_EMAIL_BYTES = 320
 
 
 def real_addresses(*addresses: object) -> frozenset[str]:
-    """Return those that can tell who a person is."""
+    """Return the arguments that are e-mail addresses which can identify a person.
+
+    This drops empty and overlong values, non-strings, and the placeholders of disabled accounts.
+    """
     texts = (each for each in addresses if isinstance(each, str))
     return frozenset(
         each
@@ -43,7 +47,13 @@ def real_addresses(*addresses: object) -> frozenset[str]:
 
 
 def is_other_person(resource: Resource, entry: Entry) -> bool:
-    """Tell whether the account is retained or past its delay, and had another address."""
+    """Return whether the LldapUser seems to be for another person than the leftover account.
+
+    That is assumed if spec.email matches none of the account's known addresses. The check applies
+    to an account that a deleted object has retained. It also applies to an account in the recycle
+    bin, if the lock-out has begun or the LldapUser was created after the deletion delay. The
+    deleted object's named successor is exempt in the recycle bin.
+    """
     if not isinstance(entry, User):
         return False
     if state := recycle_state(entry):
@@ -60,11 +70,14 @@ def is_other_person(resource: Resource, entry: Entry) -> bool:
 
 
 def other_person_error(resource: Resource, user: Entry) -> ReasonedError:
-    """Say what to do for the same person, and what for a new one."""
+    """Build the Conflict error for a leftover account that had another e-mail address.
+
+    The message says what to do if the person is the same, and what to do for a new person.
+    """
     assert isinstance(user, User)
     state, former = recycle_state(user), former_owner(resource, user)
     assert former is not None
-    # Another namespace is not told the address.
+    # Reveal the old address only to the namespace that owned the account.
     address = f" ({min(_known_addresses(user))})" if former.namespace == resource.namespace else ""
     where, remove = (
         (describe_stay(user, state), f"delete the account for good: {purge_command(user, state)}")
@@ -80,7 +93,7 @@ def other_person_error(resource: Resource, user: Entry) -> ReasonedError:
 
 
 def namesake_error(resource: Resource, user: Entry) -> ReasonedError:
-    """Say why the object of a person who was deleted in lldap leaves a new account alone."""
+    """Build the Conflict error for an LldapUser whose username another person now has in lldap."""
     return fail(
         Reason.CONFLICT,
         f"the person of {resource.key} was deleted in lldap, and the new user {user.id} has "
@@ -90,7 +103,11 @@ def namesake_error(resource: Resource, user: Entry) -> ReasonedError:
 
 
 def rebuild_advice(owner_attr: OwnerAttribute) -> str:
-    """Name `doctor`, because one entry does not show which id a rebuilt cluster has to take."""
+    """Return advice for an entry of another cluster, in case this cluster replaces that one.
+
+    The advice refers to the command `doctor`, because a single entry does not show which cluster id
+    the rebuilt cluster should use.
+    """
     doctor = command_line("doctor", instance=owner_attr.instance)
     return f"If this cluster replaces that one, {doctor} says what to set"
 
@@ -98,7 +115,11 @@ def rebuild_advice(owner_attr: OwnerAttribute) -> str:
 def in_bin_error(
     settings: Settings, resource: Resource, entry: Entry, state: RecycleState
 ) -> ReasonedError:
-    """Say how to get an entry that is in the recycle bin for others. What keeps it comes first."""
+    """Build the Conflict error for an entry in the recycle bin that this object may not restore.
+
+    The message explains how to move the entry to this object before it offers any way to delete the
+    entry, so that the reader sees the harmless option first.
+    """
     owner_attr, old = state.owner_attr, f"{kind_of(entry).kind} {state.owner_attr.key}"
     if state.is_of(settings):
         keep = (
@@ -137,7 +158,7 @@ def in_bin_error(
 
 
 def restore_advice(mirror: Mirror, kind: Kind, name: str) -> str:
-    """Say how to get back what a name meant, if that is in the recycle bin. Else return ""."""
+    """Return advice on restoring the named account or group, or "" if not in the recycle bin."""
     named = mirror.user(name) if kind is LLDAP_USER else mirror.group_by_name(name)
     found: Sequence[Entry] = [named] if named else []
     if named is None and kind is not LLDAP_USER:

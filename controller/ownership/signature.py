@@ -1,24 +1,33 @@
-"""Signs what the operator writes into a status.
+"""Signs and verifies values that the operator stores in an object's status.
 
-Whoever may write a status can forge it. So a value that could make the operator do more than the
-spec and lldap allow counts only with a valid signature. The status calls a signature `seal`.
+Anyone with permission to update a status can forge it. So a status value that could make the
+operator do more than the spec and lldap allow is trusted only with a valid signature. The status
+field for a signature is called `seal`.
 """
 
 import hashlib
 import hmac
 from collections.abc import Iterable
 
-LONGEST = 0xFFFF  # The most bytes of one value, because its length has two bytes.
-_CONTEXT = b"record"  # Stored signatures begin with this, so it must never change.
+# The maximum size of a signed value in bytes, because its length is encoded in two bytes.
+LONGEST = 0xFFFF
+# Every signed message begins with this prefix. Changing it would invalidate all stored signatures.
+_CONTEXT = b"record"
 
 
 def length_prefixed(value: bytes) -> bytes:
-    """Put the two-byte length before `value`, so that no two lists of values look the same."""
+    """Prefix `value` with its length in two bytes.
+
+    Without the lengths, ["ab", "c"] and ["a", "bc"] would be joined into the same signed message.
+    """
     return len(value).to_bytes(2, "big") + value
 
 
 class Signer:
-    """Makes and verifies signatures with the hash key. It is thread-safe."""
+    """Computes and verifies HMAC signatures. It is thread-safe.
+
+    The key comes from LLDAP_PASSWORD_HASH_KEY_FILE, and is None if no key is configured.
+    """
 
     def __init__(self, key: bytes | None) -> None:
         self._key = key
@@ -35,7 +44,10 @@ class Signer:
         return hmac.digest(self._key, message, "sha256").hex()
 
     def verify(self, signature: object, uid: str, instance: str, values: Iterable[object]) -> bool:
-        """Tell whether this operator would write that signature now. Any input is allowed."""
+        """Return whether `signature` is valid for these values. Without a key, no signature is.
+
+        The signature and the values come from a status, so they may have any type or length.
+        """
         texts = [str(value) for value in values]
         if not isinstance(signature, str) or any(len(text.encode()) > LONGEST for text in texts):
             return False
@@ -43,10 +55,10 @@ class Signer:
         return expected is not None and hmac.compare_digest(expected.encode(), signature.encode())
 
     def password_hash(self, uid: str, value: bytes) -> str:
-        """Return what status.passwordHash holds for a password.
+        """Return the value of status.passwordHash for the password `value`.
 
-        With a key, the hash is keyed and salted with the uid. Otherwise anybody who can read the
-        status could guess a weak password from it.
+        With a key, the hash is an HMAC that is salted with the object's uid. Without a key it is a
+        plain SHA-256, from which a reader of the status could guess a weak password.
         """
         if self._key is None:
             return hashlib.sha256(value).hexdigest()

@@ -1,4 +1,8 @@
-"""Asks the API server for a successor before an entry is deleted: the informers may lag."""
+"""Queries the API server for a successor before an account or group is deleted in lldap.
+
+A successor is an object that takes over the entry of a deleted object. The informer cache may lag,
+so it could miss a successor that was just created.
+"""
 
 import re
 import threading
@@ -15,23 +19,29 @@ from controller.ownership.entries import Entry, kind_of, lldap_name_of, name_of
 from controller.ownership.transfer import Transfers
 from informers import StatusError, StatusKind
 
-LIST_SECONDS = 30.0  # so long one list serves the deletions that were due when it was made
+# How long a list of objects from the API server is kept. During that time it is reused for the
+# deletions that were already due when the list was read.
+LIST_SECONDS = 30.0
 
-# The annotation is free text, and a path that the API server refuses would hold up the deletion.
+# Matches a well-formed `namespace/name`. The successor annotation is free text, and a request with
+# a malformed name would fail on every retry and block the deletion.
 _KEY = re.compile(r"[-a-z0-9]{1,63}/[a-z0-9][-a-z0-9.]{0,252}")
 
 Excludes = Callable[[Resource], bool]
-"""Tells whether an object that claims the name may not have the entry."""
+"""A predicate that is true for an object which names the lldap entry but may not take it over."""
 
 
 class _Listed(NamedTuple):
     at: float
     names: dict[str, list[str]]
-    """The names of the objects that can inherit, by their claim."""
+    """The metadata.name of each possible successor, by the username or group name in its spec."""
 
 
 class LiveSuccessors:
-    """Finds successors that the informers may not have yet. It is thread-safe."""
+    """Finds objects on the API server that would take over a deleted object's lldap entry.
+
+    It finds them even if the informer cache does not have them yet. It is thread-safe.
+    """
 
     def __init__(
         self,
@@ -46,30 +56,35 @@ class LiveSuccessors:
         self._kube = kube
         self._transfers = transfers
         self._monotonic = monotonic
-        self._lock = threading.Lock()  # guards _lists; one list at a time
-        self._lists: dict[tuple[str, str], _Listed] = {}  # by kind and namespace
+        # The lock guards `_lists`. It is held during a list request, so only one runs at a time.
+        self._lock = threading.Lock()
+        # The recent results of list requests, by kind and namespace.
+        self._lists: dict[tuple[str, str], _Listed] = {}
 
     def find(
         self, owner: Resource, entry: Entry, excludes: Excludes, *, overdue_seconds: float
     ) -> str | None:
-        """Return the key of the named successor, or else of one in the owner's namespace.
+        """Return `namespace/name` of an object that would take over the owner's entry, or None.
 
-        Raises what the REST client raises.
+        If the owner's annotation names a successor, only that object is checked. Otherwise the
+        owner's namespace is searched. Errors of the REST client are raised.
         """
         kind, lldap_name = kind_of(owner), name_of(entry)
         if self._transfers.invitation(owner):
             return self.find_named(kind, self.named_key(owner), lldap_name, excludes)
         if not self._settings.deletion_delay_seconds:
-            return None  # A successor was created before the deletion, so the watch has brought it.
+            # Without a deletion delay, a successor must have been created before the owner was
+            # deleted. The watch delivers events in order, so the informer cache already has it.
+            return None
         return self.find_in(owner.namespace, kind, lldap_name, excludes, overdue_seconds)
 
     def named_key(self, owner: Resource) -> str:
-        """Return the `namespace/name` of the named successor, or "" if no object can have it."""
+        """Return `namespace/name` from the successor annotation, or "" if missing or malformed."""
         named = self._transfers.invitation(owner)
         return named.key if named and _KEY.fullmatch(named.key) else ""
 
     def find_named(self, kind: Kind, key: str, lldap_name: str, excludes: Excludes) -> str | None:
-        """Return the key if that object exists and claims the name."""
+        """Return `key` if that object exists, names `lldap_name` and may take over, else None."""
         namespace, _, name = key.partition("/")
         if not _KEY.fullmatch(key) or not self._settings.watches(namespace):
             return None
@@ -90,7 +105,11 @@ class LiveSuccessors:
         excludes: Excludes,
         overdue_seconds: float,
     ) -> str | None:
-        """Return the key of an object that claims the name, by a list made after the due time."""
+        """Return the key of an object in `namespace` that names `lldap_name`, or None.
+
+        The deletion became due `overdue_seconds` ago. An earlier list from the API server is reused
+        only if it was read after that moment, because an older list could miss a successor.
+        """
         scope, now = (kind.kind, namespace), self._monotonic()
         with self._lock:
             self._lists = {k: v for k, v in self._lists.items() if v.at > now - LIST_SECONDS}

@@ -1,4 +1,4 @@
-"""Decides which object takes over a user or group when its owner is deleted."""
+"""Chooses the successor that takes over an lldap account or group when its owner is deleted."""
 
 from collections.abc import Iterable
 
@@ -22,18 +22,22 @@ from controller.ownership.ownerattribute import Invitation
 from controller.ownership.ownership import Ownership
 from controller.ownership.ranking import rank_candidates
 
-SUSPENDED_SECONDS = 30.0  # How often a deletion checks whether a pause or dry run has ended.
+# How often a waiting deletion checks whether its successor is still paused or in dry-run.
+SUSPENDED_SECONDS = 30.0
 
 
 def how_to_move(successor: Resource) -> str:
-    """Say what to do to the owner so that `successor` takes over, for a message."""
+    """Return the instruction for annotating the current owner so that `successor` takes over."""
     return f"set the annotation {SUCCESSOR_ANNOTATION}={successor.key}"
 
 
 def raise_if_successor_suspended(
     label: str, successor_candidates: Iterable[Resource], loss: str = ""
 ) -> None:
-    """Raise ReasonedError Deleting if an object that would take over is paused or in dry-run."""
+    """Make a deletion wait if an object that would take over the entry is paused or in dry-run.
+
+    In that case, this raises a ReasonedError with the reason Deleting.
+    """
     for heir in filter(is_suspended, successor_candidates):
         state = "paused" if is_paused(heir) else "in dry-run"
         raise fail(
@@ -46,7 +50,10 @@ def raise_if_successor_suspended(
 
 
 class Transfers:
-    """Finds the successors of objects. It writes nothing, and is thread-safe."""
+    """Finds the object that takes over an lldap account or group when its owner is deleted.
+
+    It writes nothing, and is thread-safe.
+    """
 
     def __init__(self, settings: Settings, cache: Cache, kube: Kube, ownership: Ownership) -> None:
         self._settings = settings
@@ -55,7 +62,10 @@ class Transfers:
         self._ownership = ownership
 
     def invitation(self, owner: Resource) -> Invitation | None:
-        """Return an invitation for the named successor. A bare name is in the same namespace."""
+        """Return an invitation for the object in the owner's successor annotation, or None.
+
+        If the annotation has no namespace, the owner's namespace is used.
+        """
         text = owner.annotations.get(SUCCESSOR_ANNOTATION, "").strip()
         namespace, _, name = text.rpartition("/")
         if not text:
@@ -63,10 +73,10 @@ class Transfers:
         return Invitation(self._settings.instance, namespace or owner.namespace, name)
 
     def may_inherit(self, owner: Resource, candidate: Resource) -> bool:
-        """Tell whether the candidate may take over from the owner.
+        """Return whether the candidate may take over the lldap entry when `owner` is deleted.
 
-        A named successor excludes all others. Otherwise any object of the same namespace may, and
-        with LLDAP_ADOPTION=Always any object at all.
+        If the owner's annotation names a successor, only that object may. Otherwise any object of
+        the same namespace may, and with LLDAP_ADOPTION=Always an object of any namespace.
         """
         named = self.invitation(owner)
         if named is not None:
@@ -74,7 +84,10 @@ class Transfers:
         return owner.namespace == candidate.namespace or self._settings.adoption is Adoption.ALWAYS
 
     def successor_candidates(self, owner: Resource, entry: Entry) -> list[Resource]:
-        """List the cached objects that may take over, now or after a pause, in their order."""
+        """List the cached objects that may take over the owner's lldap entry, best candidate first.
+
+        The list includes paused objects, which can only take over once they are resumed.
+        """
         is_named = self.invitation(owner) is not None
         return rank_candidates(
             each
@@ -85,15 +98,20 @@ class Transfers:
         )
 
     def successor(self, owner: Resource, entry: Entry) -> Resource | None:
-        """Return the first heir that can take over now, as the API server confirms.
+        """Return the best candidate that can take over the owner's lldap entry now, or None.
 
-        The informers may lag, and nobody would ever delete what a deleted object has inherited.
-        Raises what the REST client raises.
+        Each candidate is read again from the API server, because the informer cache may lag. If the
+        entry were handed to an object that is already deleted, no finalizer would ever delete the
+        entry. Errors of the REST client are raised.
         """
         return next(filter(self._still_names, self.successor_candidates(owner, entry)), None)
 
     def warning(self, owner: Resource, entry: Entry, policy: DeletionPolicy) -> str:
-        """Return a sentence for the owner if an object that may not inherit wants the entry."""
+        """Return a warning if other objects name the owner's lldap entry but none may inherit it.
+
+        The warning is for the owner's Ready message, and begins with the separator ". ". The result
+        is empty if there is nothing to warn about.
+        """
         competitors = self._competitors(owner, entry)
         if not competitors or any(self.may_inherit(owner, each) for each in competitors):
             return ""
