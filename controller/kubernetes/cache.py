@@ -1,4 +1,4 @@
-"""Defines what the informers keep of objects, their indexes, and the lookups."""
+"""Defines the informer cache: which fields it keeps, how it is indexed, and how it is queried."""
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, Final
@@ -44,16 +44,28 @@ OUR_ANNOTATIONS: Final = (
 
 _BALLAST: Final = frozenset({"managedFields", "annotations"})
 
-TARGET = "target"  # what of lldap an object claims
-USER = "user"  # memberships by the user that they name
-GROUP = "group"  # memberships by the group that they name
-SECRET = "secret"  # noqa: S105 - users by the Secret that they name
-ATTRIBUTE = "attribute"  # users and groups by the attributes that they name
-INCLUDED = "included"  # groups by the groups that they include
-PREVIEWED = "previewed"  # users in dry-run by the groups that they name
-ENDS = "ends"  # users that are disabled or expire
-DELETING = "deleting"  # deleted objects that a finalizer still holds
-ACCOUNT = "account"  # generated Secrets by `namespace/instance/username`, or their owner's uid
+# Indexes objects by the name in lldap that their spec declares: a username, a group name, an
+# attribute, or the user and group of a membership.
+TARGET = "target"
+# Indexes LldapMemberships by spec.userName.
+USER = "user"
+# Indexes LldapMemberships by spec.groupName.
+GROUP = "group"
+# Indexes LldapUsers by `namespace/name` of their password Secret.
+SECRET = "secret"  # noqa: S105 - This is the name of an index, not a password.
+# Indexes LldapUsers and LldapGroups by the names in spec.attributes.
+ATTRIBUTE = "attribute"
+# Indexes LldapGroups by the names in spec.includeGroups.
+INCLUDED = "included"
+# Indexes the LldapUsers that are in dry-run by the names in spec.groups.
+PREVIEWED = "previewed"
+# Indexes the LldapUsers that may be disabled or have spec.expiresAt, all under one key.
+ENDS = "ends"
+# Indexes the objects that have a deletionTimestamp by their remaining finalizers.
+DELETING = "deleting"
+# Indexes generated password Secrets by `namespace/instance/username`, and by the uid of the
+# LldapUser in their owner references.
+ACCOUNT = "account"
 
 GENERATED_LABELS: Final = {"app.kubernetes.io/managed-by": FIELD_MANAGER}
 
@@ -61,9 +73,10 @@ IndexFunction = Callable[[Object], Iterable[str]]
 
 
 class Cache:
-    """Looks up the four kinds and the metadata of Secrets in the informers. It is thread-safe.
+    """Looks up the operator's objects and the metadata of Secrets in the informer cache.
 
-    What it answers may be older than the API server's state; nothing is deleted on its word.
+    It is thread-safe. Results may lag behind the API server, so do not base a deletion on them
+    alone. Arguments that name a user or group must be normalized with `user_key` or `group_key`.
     """
 
     def __init__(self, listers: Mapping[str, Lister], secrets: Lister) -> None:
@@ -71,36 +84,36 @@ class Cache:
         self._secrets = secrets
 
     def get(self, kind: Kind, namespace: str, name: str) -> Resource | None:
-        """Return one of our objects, if the informer has it."""
+        """Return the object from the informer cache, or None if the cache does not have it."""
         found = self._listers[kind.kind].get(namespace, name)
         return None if found is None else Resource(found)
 
     def active_by_lldap_name(self, kind: Kind, target: str) -> list[Resource]:
-        """Return this instance's objects that claim `target`. Those in dry-run claim nothing."""
+        """Return this instance's objects whose name in lldap is `target`, unless in dry-run."""
         return [rival for rival in self.by_lldap_name(kind, target) if not in_dry_run(rival)]
 
     def by_lldap_name(self, kind: Kind, target: str) -> list[Resource]:
-        """Return all objects of this instance that name `target` as theirs."""
+        """Return this instance's objects whose spec declares `target` as their name in lldap."""
         return [Resource(found) for found in self._listers[kind.kind].by_index(TARGET, target)]
 
     def memberships_of_user(self, user: str) -> list[Resource]:
-        """Return the memberships that name the user key."""
+        """Return the LldapMemberships whose normalized spec.userName is `user`."""
         return [Resource(o) for o in self._listers[LLDAP_MEMBERSHIP.kind].by_index(USER, user)]
 
     def memberships_of_group(self, group: str) -> list[Resource]:
-        """Return the memberships that name the group key."""
+        """Return the LldapMemberships whose normalized spec.groupName is `group`."""
         return [Resource(o) for o in self._listers[LLDAP_MEMBERSHIP.kind].by_index(GROUP, group)]
 
     def dry_run_users_naming(self, group: str) -> list[Resource]:
-        """Return the users in dry-run whose spec.groups names the group key."""
+        """Return the LldapUsers in dry-run whose spec.groups has the normalized name `group`."""
         return [Resource(o) for o in self._listers[LLDAP_USER.kind].by_index(PREVIEWED, group)]
 
     def groups_including(self, group: str) -> list[Resource]:
-        """Return the groups whose spec.includeGroups names the group key."""
+        """Return the LldapGroups whose spec.includeGroups has the normalized name `group`."""
         return [Resource(o) for o in self._listers[LLDAP_GROUP.kind].by_index(INCLUDED, group)]
 
     def groups_above(self, groups: Iterable[str]) -> list[Resource]:
-        """Return the groups that include one of the group keys, directly or through others."""
+        """Return the LldapGroups that include any of `groups`, directly or through other groups."""
         found: dict[str, Resource] = {}
         names = list(groups)
         while names:
@@ -110,7 +123,7 @@ class Cache:
         return list(found.values())
 
     def memberships_with_edge(self, user: str, group_id: int) -> list[Resource]:
-        """Return the memberships whose status names the user and the group."""
+        """Return the user's LldapMemberships whose status.groupId is `group_id`."""
         lister = self._listers[LLDAP_MEMBERSHIP.kind]
         return [
             Resource(o)
@@ -119,13 +132,16 @@ class Cache:
         ]
 
     def memberships_of_other_instances(self, namespace: str) -> list[Resource]:
-        """Return the memberships there that have no spec in the cache, which keeps only stubs."""
+        """Return the LldapMemberships in `namespace` that belong to other operator instances.
+
+        They are recognized by their missing spec, because the cache keeps only their metadata.
+        """
         found = self._listers[LLDAP_MEMBERSHIP.kind].list()
         stubs = (Resource(each) for each in found if "spec" not in each)
         return [each for each in stubs if each.namespace == namespace]
 
     def users_that_end(self) -> list[Resource]:
-        """Return the users that are disabled, or have spec.expiresAt."""
+        """Return the LldapUsers that may be disabled or that have spec.expiresAt."""
         return [Resource(o) for o in self._listers[LLDAP_USER.kind].by_index(ENDS, ENDS)]
 
     def deleting(self, kind: Kind) -> list[Resource]:
@@ -138,19 +154,25 @@ class Cache:
         return {each["uid"]: each.get("generation", 0) for each in found}
 
     def generated_secrets(self, account: str) -> list[str]:
-        """Return the names of the Secrets of `namespace/instance/username`, or of a uid."""
+        """Return the names of the password Secrets that the operator generated for an account.
+
+        `account` is either `namespace/instance/username` or the uid of the owning LldapUser.
+        """
         return sorted(each["metadata"]["name"] for each in self._secrets.by_index(ACCOUNT, account))
 
     def users_of_secret(self, key: str) -> list[Resource]:
-        """Return the users whose password is in the Secret `namespace/name`."""
+        """Return the LldapUsers whose password is in the Secret with the `namespace/name` `key`."""
         return [Resource(o) for o in self._listers[LLDAP_USER.kind].by_index(SECRET, key)]
 
     def naming_attribute(self, target: str, name: str) -> list[Resource]:
-        """Return the users (or groups) whose spec names the attribute."""
+        """Return the LldapUsers or LldapGroups (by `target`) whose spec.attributes has `name`."""
         return self.naming(attribute_index_key(target, name))
 
     def naming(self, lldap_name: str) -> list[Resource]:
-        """Return the users or groups that name the attribute of this claim."""
+        """Return the LldapUsers or LldapGroups whose spec.attributes has an attribute.
+
+        `lldap_name` identifies the attribute as `target/name`, as `attribute_index_key` builds it.
+        """
         return [
             Resource(found)
             for kind in (LLDAP_USER, LLDAP_GROUP)
@@ -158,19 +180,22 @@ class Cache:
         ]
 
     def schemas(self, target: str, name: str) -> list[Resource]:
-        """Return the attribute schemas that declare the attribute."""
+        """Return the LldapAttributeSchemas that declare the attribute, except those in dry-run."""
         return self.active_by_lldap_name(LLDAP_ATTRIBUTE_SCHEMA, attribute_index_key(target, name))
 
     def all(self, kind: Kind) -> list[Resource]:
-        """Return every object of the kind, other instances' stubs included."""
+        """Return every cached object of the kind. Those of other instances have only metadata."""
         return [Resource(found) for found in self._listers[kind.kind].list()]
 
     def usernames(self) -> Sequence[str]:
-        """Return what the users of this instance claim in lldap."""
+        """Return the normalized spec.username of every LldapUser of this instance."""
         return self._listers[LLDAP_USER.kind].index_values(TARGET)
 
     def secret_accounts(self, namespace: str, name: str) -> list[str] | None:
-        """Return what `generated_secrets` finds a Secret by, or None if it was not generated."""
+        """Return the index keys that identify the account of a generated password Secret.
+
+        The result is None if the Secret is not cached or the operator did not generate it.
+        """
         accounts: list[str] | None = (self._secrets.get(namespace, name) or {}).get(ACCOUNT)
         return accounts
 
@@ -182,14 +207,15 @@ class Cache:
         return str(found["metadata"]["uid"]), str(found["metadata"]["resourceVersion"])
 
 
-# --- what is kept ---
+# --- Transforms that shrink objects before the informers cache them ---
 
 
 def stub_foreign(instance: str) -> Transform:
-    """Return a transform that keeps what this operator reads.
+    """Return an informer transform that drops the fields which this operator does not read.
 
-    Of other instances' objects only what shows that they are. Of its own not who manages which
-    field and no annotations but the operator's: kubectl keeps a copy of the whole object in one.
+    An object of another instance is reduced to its identity and its instance label. Other objects
+    lose managedFields and all annotations except the operator's. That saves memory, because kubectl
+    stores a copy of the whole object in an annotation.
     """
 
     def transform(obj: Object) -> Object:
@@ -202,7 +228,10 @@ def stub_foreign(instance: str) -> Transform:
 
 
 def _without_ballast(metadata: Object) -> Object:
-    """Return a copy, because a dict does not shrink when keys are deleted."""
+    """Return the metadata without managedFields and without the annotations of other tools.
+
+    The result is a copy, because deleting keys from a dict does not free its memory.
+    """
     kept = {k: v for k, v in metadata.items() if k not in _BALLAST}
     annotations = metadata.get("annotations") or {}
     ours = {name: annotations[name] for name in OUR_ANNOTATIONS if name in annotations}
@@ -220,7 +249,10 @@ def _stub(obj: Object) -> Object:
 
 
 def metadata_only(obj: Object) -> Object:
-    """Keep only the identity and version of a Secret. Annotations can hold its values."""
+    """Reduce a Secret to its identity, its version and its index keys before it is cached.
+
+    Annotations are dropped too, because kubectl's last-applied annotation can hold the values.
+    """
     metadata = obj["metadata"]
     kept = ("name", "namespace", "uid", "resourceVersion")
     found: Object = {"metadata": {name: metadata[name] for name in kept if name in metadata}}
@@ -235,7 +267,7 @@ def metadata_only(obj: Object) -> Object:
 
 
 def user_owners(metadata: Object) -> list[Object]:
-    """Return the owner references by which an LldapUser controls the object."""
+    """Return the owner references in `metadata` that name an LldapUser as the controller."""
     return [
         owner
         for owner in metadata.get("ownerReferences") or ()
@@ -244,27 +276,33 @@ def user_owners(metadata: Object) -> list[Object]:
     ]
 
 
-# --- indexes ---
+# --- Index functions of the informer cache ---
 
 
 def pair(user: str, group: str) -> str:
-    """Return the claim of a membership; neither key holds a line break."""
+    """Return the index key for the membership of a user in a group.
+
+    A line break separates the two names, because neither name can contain one.
+    """
     return f"{user_key(user)}\n{group_key(group)}"
 
 
 def attribute_index_key(target: str, name: str) -> str:
-    """Return the claim of an attribute schema."""
+    """Return the index key `target/name` of an attribute. `target` says user or group."""
     return f"{target}/{attribute_key(name)}"
 
 
 def on_other_target(lldap_name: str) -> str:
-    """Return the claim for groups of a user attribute's name, and the other way round."""
+    """Turn the index key of a user attribute into that of the same-named group attribute.
+
+    The key of a group attribute is turned into that of the user attribute in the same way.
+    """
     target, _, name = lldap_name.partition("/")
     return f"{Target.GROUP if target == Target.USER else Target.USER}/{name}"
 
 
 def indexes(kind: Kind, instance: str) -> dict[str, IndexFunction]:
-    """Return all indexes of one kind for the objects that belong to this instance."""
+    """Return the informer's index functions for a kind. They skip objects of other instances."""
 
     def ours(function: IndexFunction) -> IndexFunction:
         def indexed(obj: Object) -> Iterable[str]:
@@ -278,7 +316,10 @@ def indexes(kind: Kind, instance: str) -> dict[str, IndexFunction]:
 
 
 def targets_of(kind: Kind) -> IndexFunction:
-    """Return what an object claims in lldap, whichever instance it belongs to."""
+    """Return a function that gives the name in lldap that an object of this kind declares.
+
+    Unlike the informer's indexes, the function also accepts objects of other instances.
+    """
     return _FUNCTIONS[kind.kind][TARGET]
 
 
@@ -287,7 +328,7 @@ def _spec(obj: Object) -> Object:
     return spec if isinstance(spec, dict) else {}
 
 
-def _text(value: Any) -> str | None:  # noqa: ANN401 - whatever stands in an object
+def _text(value: Any) -> str | None:  # noqa: ANN401 - An unvalidated spec can hold any type.
     return value if isinstance(value, str) else None
 
 
@@ -305,13 +346,13 @@ def _membership(obj: Object) -> Iterable[str]:
 
 
 def names_in(spec: Object, field: str) -> list[str]:
-    """Return the texts of a list in a spec, whether the spec is valid or not."""
+    """Return the strings in the list `spec[field]`, ignoring values of any other type."""
     names = spec.get(field)
     return [name for name in names if isinstance(name, str)] if isinstance(names, list) else []
 
 
 def included_names(obj: Object) -> Iterable[str]:
-    """Return the group keys in spec.includeGroups."""
+    """Return the normalized group names in an LldapGroup's spec.includeGroups."""
     return set(map(group_key, names_in(_spec(obj), "includeGroups")))
 
 

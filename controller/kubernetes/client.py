@@ -1,4 +1,4 @@
-"""The operator's requests to the API server for single objects."""
+"""Sends the operator's requests for its objects, Secrets, CRDs and namespaces to the API server."""
 
 from controller.api import KINDS, Kind
 from controller.api.names import API_VERSION, CONDITION_TYPES, FIELD_MANAGER
@@ -16,7 +16,7 @@ def _secrets(namespace: str) -> str:
 
 
 class Kube(ObjectClient):
-    """Reads and writes the four kinds, and Secrets, CRDs and namespaces."""
+    """The API client for the operator's four custom resources, Secrets, CRDs and namespaces."""
 
     def __init__(self, rest: RestClient) -> None:
         plurals = {kind.kind: kind.plural for kind in KINDS}
@@ -25,7 +25,7 @@ class Kube(ObjectClient):
         )
 
     def secret(self, namespace: str, name: str) -> Object:
-        """Read a Secret with its values, which the caller must not keep."""
+        """Read a Secret from the API server. The caller must not cache the Secret's values."""
         return require_object(self._rest.get(f"{_secrets(namespace)}/{path_segment(name)}"))
 
     def create_secret(self, secret: Object) -> None:
@@ -33,7 +33,10 @@ class Kube(ObjectClient):
         self._rest.post(_secrets(secret["metadata"]["namespace"]), secret, query=self._query)
 
     def update_secret(self, read: Object, *, data: Object, owners: list[Object]) -> None:
-        """Change a Secret. Raises StatusError if it has changed since it was `read`."""
+        """Patch the data and owner references of the Secret `read`.
+
+        Raises StatusError if the Secret has changed on the API server since the caller read it.
+        """
         metadata = read["metadata"]
         same = {name: metadata[name] for name in ("uid", "resourceVersion")}
         self._rest.patch(

@@ -1,4 +1,4 @@
-"""The connection to the API server, and the name of its cluster."""
+"""Connects to the API server, and determines the id of its cluster."""
 
 import functools
 import logging
@@ -28,9 +28,12 @@ if TYPE_CHECKING:
 _LOG = logging.getLogger("controller.cluster")
 
 RETRY_SECONDS = 2.0
-TOLD_EVERY = 15  # tries, which is half a minute or more
+# An unchanged error is logged again after this many attempts, which take half a minute or more.
+TOLD_EVERY = 15
 KUBE_SYSTEM = "/api/v1/namespaces/kube-system"
-_NO_PERMISSION = {StatusKind.FORBIDDEN, StatusKind.NOT_FOUND}  # a retry would not help
+# After these responses, reading the namespace kube-system is not retried, because it would not
+# help.
+_NO_PERMISSION = {StatusKind.FORBIDDEN, StatusKind.NOT_FOUND}
 
 
 def connect(
@@ -41,12 +44,16 @@ def connect(
     now: Callable[[], float] = time.time,
     context: str | None = None,
 ) -> ApiClientTransport:
-    """Connect with `kubeconfig`, else the Pod's service account, else ~/.kube/config.
+    """Connect to the API server with a kubeconfig or the Pod's service account.
 
-    Credentials that are refused or expired are loaded again, from the same context whichever is
-    the current one by then. Raises ConfigError.
+    The service account is used if it is mounted and neither `kubeconfig` nor `context` is given.
+    Otherwise the file is `kubeconfig`, $KUBECONFIG or ~/.kube/config, in that order.
+
+    Credentials are loaded again when they expire or are rejected. They come from the same context
+    as before, even if the kubeconfig's current-context has changed. Raises ConfigError.
     """
-    from controller.kubernetes.serviceaccount import load_service_account  # noqa: PLC0415 - slow
+    # Import late, because this loads the `kubernetes` package, which is slow to import.
+    from controller.kubernetes.serviceaccount import load_service_account  # noqa: PLC0415
 
     files = _kubeconfig(kubeconfig, context, now)
     load = files.load if files else functools.partial(load_service_account, TlsContexts())
@@ -81,10 +88,11 @@ def _kubeconfig(
 
 
 class ClusterId:
-    """Finds the cluster's name in owner attributes: LLDAP_CLUSTER_ID or the uid of kube-system.
+    """Determines the cluster id that the operator writes into owner attributes in lldap.
 
-    `step` asks until the API server answers. If the operator may not read that namespace, `mistake`
-    is set. Call `step` in one thread; the rest is thread-safe.
+    The id is LLDAP_CLUSTER_ID, or else the uid of the namespace kube-system. `step` retries reading
+    that namespace until the API server responds. If the operator has no permission to read it,
+    `mistake` holds the error. Call `step` from one thread only. The rest is thread-safe.
     """
 
     def __init__(self, configured: str | None, rest: RestClient) -> None:
@@ -96,15 +104,15 @@ class ClusterId:
 
     @property
     def decided(self) -> bool:
-        """Tell whether `value` or `mistake` is set."""
+        """Whether the cluster id is known (`value`) or has proved to be unreadable (`mistake`)."""
         return self.value is not None or self.mistake is not None
 
     def check(self) -> str | None:
-        """Return the reason why the operator is not ready, or None."""
+        """Return why the cluster id is still unknown, for the readiness probe, or None if known."""
         return None if self.value is not None else self._failure
 
     def step(self) -> float:
-        """Ask if necessary; returns the seconds until the next step."""
+        """Read the cluster id if it is unknown, and return the seconds until the next attempt."""
         if self.decided:
             return FOREVER
         try:

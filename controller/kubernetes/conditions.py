@@ -1,4 +1,7 @@
-"""The conditions of `controller.harness`, under the path and argument names of 0.1.0."""
+"""Keeps the import path and argument names that the condition helpers had in release 0.1.0.
+
+The implementation is in `controller.harness.conditions`.
+"""
 
 from controller.harness import Resource, conditions
 from controller.harness.conditions import (
@@ -42,10 +45,10 @@ def set_condition(
     now: Now,
     generation: int | None = None,
 ) -> None:
-    """Set one condition."""
+    """Set the condition of type `kind` in the object's status, in memory only."""
     conditions.set_condition(resource, kind, value, reason, message, now=now, generation=generation)
 
 
 def remove_condition(resource: Resource, kind: str) -> None:
-    """Remove a condition, if it is there."""
+    """Remove the condition of type `kind` from the object's status, if it is there."""
     conditions.remove_condition(resource, kind)

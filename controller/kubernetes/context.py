@@ -1,10 +1,10 @@
-"""What a command needs to know of a kubeconfig's context."""
+"""Defines the part of a kubeconfig context that the commands use."""
 
 from typing import NamedTuple
 
 
 class Context(NamedTuple):
-    """Holds the name of a context, and its namespace if it has one."""
+    """The name of a kubeconfig context, and its namespace or None if it sets none."""
 
     name: str
     namespace: str | None

@@ -1,7 +1,8 @@
 """Runs the credential plugin (`exec`) of a kubeconfig's user as kubectl does.
 
-The loader of the `kubernetes` package runs it in the kubeconfig's folder, drops a certificate that
-comes with a token, hides the plugin's prompts when the output is redirected, and has no time limit.
+The `kubernetes` package can run plugins too, but differs from kubectl. It runs them in the
+kubeconfig's folder, drops a certificate that comes with a token, hides the plugin's prompts when
+the output is redirected, and has no time limit.
 """
 
 import base64
@@ -16,19 +17,27 @@ from kubernetes.config.dateutil import parse_rfc3339
 from kubernetes.config.exec_provider import ExecProvider
 from kubernetes.config.kube_config import ConfigNode
 
-PLUGIN_SECONDS = 300.0  # A person may have to sign in with a browser.
+# The time limit for a credential plugin is long, because a person may have to sign in with a
+# browser.
+PLUGIN_SECONDS = 300.0
 _EXTENSION = "client.authentication.k8s.io/exec"
 
 
 class ExecCredential(NamedTuple):
-    """Holds a plugin's answer as fields of a kubeconfig's user, and its expiry in Unix time."""
+    """The credentials that a plugin returned, as fields of a kubeconfig's user.
+
+    `expires` is their expiry in Unix time, or infinity if they do not expire.
+    """
 
     fields: dict[str, str]
     expires: float
 
 
 def run_plugin(user: ConfigNode, cluster: ConfigNode) -> ExecCredential:
-    """Run the user's plugin. Any error may come out, and its text may quote a credential."""
+    """Run the credential plugin of a kubeconfig's user, and return the credentials.
+
+    This can raise any exception. Do not show the exception's text, which may contain a credential.
+    """
     plugin = dict(user["exec"].value)
     if os.sep in plugin["command"]:
         plugin["command"] = str(Path(user.path).absolute().parent / plugin["command"])
@@ -44,7 +53,11 @@ def run_plugin(user: ConfigNode, cluster: ConfigNode) -> ExecCredential:
 
 
 def _run(provider: ExecProvider, plugin: dict[str, Any]) -> dict[str, str]:
-    """Run the plugin with our standard error, and with our input only if that is a terminal."""
+    """Run the credential plugin, and return the `status` of the ExecCredential that it prints.
+
+    The plugin inherits stderr, so that its prompts are visible. It inherits stdin only if stdin is
+    a terminal and interactiveMode is not Never.
+    """
     spec: dict[str, Any] = {
         "interactive": os.isatty(0) and plugin.get("interactiveMode") != "Never"
     }
@@ -54,7 +67,7 @@ def _run(provider: ExecProvider, plugin: dict[str, Any]) -> dict[str, str]:
             if each["name"] == _EXTENSION:
                 spec["cluster"]["config"] = each["extension"]
     kind = {"apiVersion": provider.api_version, "kind": "ExecCredential"}
-    done = subprocess.run(  # noqa: S603 - the user's own kubeconfig names it
+    done = subprocess.run(  # noqa: S603 - The command is from the user's own kubeconfig.
         provider.args,
         env={**provider.env, "KUBERNETES_EXEC_INFO": json.dumps({**kind, "spec": spec})},
         stdin=None if spec["interactive"] else subprocess.DEVNULL,

@@ -1,4 +1,7 @@
-"""Loads a kubeconfig with the `kubernetes` package, whose messages may quote credentials."""
+"""Loads a kubeconfig with the `kubernetes` package, and makes it behave as kubectl does.
+
+The package's error messages may contain credentials, so this module replaces them with its own.
+"""
 
 import contextlib
 import logging
@@ -28,7 +31,7 @@ _LOG = logging.getLogger("controller.cluster")
 
 
 class _Merger(KubeConfigMerger):  # type: ignore[misc]
-    """Skips empty files and documents, as kubectl does."""
+    """Merges kubeconfig files, and skips empty files and YAML documents as kubectl does."""
 
     def load_config(self, path: str) -> None:
         with Path(path).open(encoding="utf-8") as file:
@@ -46,7 +49,11 @@ class _Merger(KubeConfigMerger):  # type: ignore[misc]
 
 
 class Kubeconfig:
-    """Loads the files at `paths`, with `context` or else the one that was current first."""
+    """Loads the API server's address and credentials from the kubeconfig files at `paths`.
+
+    Without `context`, it uses the current-context of the first read, even if the files change
+    later.
+    """
 
     def __init__(self, paths: str, now: Callable[[], float], context: str | None = None) -> None:
         self._paths = paths
@@ -56,7 +63,10 @@ class Kubeconfig:
         self._warned: set[str] = set()
 
     def context(self) -> Context:
-        """Read the context, but no credentials. Raises ConfigError."""
+        """Return the context's name and namespace, without loading credentials.
+
+        Raises ConfigError if the kubeconfig cannot be read or lacks the context.
+        """
         _, name, context = self._read()
         return Context(name, str(context.safe_get("namespace") or "") or None)
 
@@ -76,7 +86,10 @@ class Kubeconfig:
         return merger, str(name), context
 
     def load(self) -> Server:
-        """Read the files and their credentials, which may run a plugin. Raises ConfigError."""
+        """Read the kubeconfig, and return the API server's address and credentials.
+
+        This may run a credential plugin. Raises ConfigError if the kubeconfig cannot be used.
+        """
         merger, name, context = self._read()
         where = f"the context {name!r:.200} in {self._paths}"
         with _blame(f"{where} names no cluster that has a server"):
@@ -86,9 +99,12 @@ class Kubeconfig:
             url = http_url(address, "https")
         except ValueError as error:
             raise _unusable(f"{where}: {error}") from None
-        if not address.startswith(f"{url.scheme}://"):  # the package would load no certificates
+        # The `kubernetes` package loads certificates only if the address begins with "https", so
+        # give it the normalized URL.
+        if not address.startswith(f"{url.scheme}://"):
             cluster.value["server"] = url.url
-        if isinstance(cluster.safe_get("insecure-skip-tls-verify"), str):  # "false" would be true
+        # Reject a quoted value, because the `kubernetes` package treats the string "false" as true.
+        if isinstance(cluster.safe_get("insecure-skip-tls-verify"), str):
             raise _unusable(f"insecure-skip-tls-verify of {where} must be true or false, unquoted")
         with _blame(f"a credential or certificate of {where} is missing or malformed"):
             entry = merger.config["users"].get_with_name(context.safe_get("user"), safe=True)
@@ -96,7 +112,10 @@ class Kubeconfig:
             headers = _impersonation(user.value)
             _drop_empty_fields(cluster, user)
             for field in ("client-certificate", "client-key"):
-                if field in user and user.path != cluster.path:  # The package looks beside that.
+                # The `kubernetes` package would resolve a relative path against the file that
+                # defines the cluster. If the user is defined in another file, resolve the path
+                # against that file instead.
+                if field in user and user.path != cluster.path:
                     user.value[field] = str(Path(user.path).absolute().parent / user[field])
             if url.scheme == "http":
                 self._withhold_credentials(user, where)
@@ -104,7 +123,10 @@ class Kubeconfig:
             return replace(self._load_server(merger, url, expires, where), headers=headers)
 
     def _withhold_credentials(self, user: ConfigNode, where: str) -> None:
-        """Like kubectl, send no credentials without TLS, and run no plugin for them."""
+        """Remove the user's credentials, because the API server's URL is http:// and has no TLS.
+
+        Like kubectl, the operator then sends no credentials and runs no credential plugin.
+        """
         if any(
             name in user for name in ("token", "tokenFile", "exec", "auth-provider", "password")
         ):
@@ -119,8 +141,12 @@ class Kubeconfig:
     ) -> Server:
         settings = Configuration(proxy="")
         with contextlib.ExitStack() as stack:
-            folder = None  # for inline certificates, until they are loaded
-            with contextlib.suppress(OSError):  # a Pod may have nowhere to write
+            # The `kubernetes` package writes inline certificates to files. Use a temporary folder,
+            # so that those files are deleted as soon as the certificates are loaded.
+            folder = None
+            # Go on without a temporary folder if the file system is read-only, as it may be in a
+            # Pod.
+            with contextlib.suppress(OSError):
                 folder = stack.enter_context(tempfile.TemporaryDirectory())
             loader = KubeConfigLoader(
                 merger.config,
@@ -132,12 +158,14 @@ class Kubeconfig:
             loader.load_and_set(settings)
             tls = self._contexts.get(settings) if url.scheme == "https" else None
             inline = tls if folder and any(Path(folder).iterdir()) else None
-        # The package's own hook would renew a token for every request of its last five minutes.
+        # Read the token once, and do not use the refresh hook of the `kubernetes` package. During a
+        # token's last five minutes, that hook would renew it for every request.
         token = settings.api_key.get("BearerToken")
         if hasattr(loader, "expiry"):
             expires = loader.expiry.timestamp()
         if not settings.verify_ssl:
-            urllib3.disable_warnings(InsecureRequestWarning)  # there would be one for each request
+            # urllib3 would print a warning for every request, so log a single warning instead.
+            urllib3.disable_warnings(InsecureRequestWarning)
             self._warn_once(
                 "the kubeconfig says insecure-skip-tls-verify: whoever is on the way to the API "
                 "server can read and change all that goes there, the token included. Name its CA "
@@ -163,18 +191,28 @@ class Kubeconfig:
 
 
 def _drop_empty_fields(*nodes: ConfigNode) -> None:
-    """Remove empty fields, which kubectl takes for absent and the package for given."""
+    """Remove empty fields from kubeconfig entries.
+
+    kubectl treats an empty field as absent, but the `kubernetes` package treats it as set.
+    """
     for node in nodes:
         for name in [name for name, value in node.value.items() if value in ("", None)]:
             del node.value[name]
 
 
 def _choose_credentials(user: ConfigNode, cluster: ConfigNode, where: str) -> float:
-    """Leave the credentials in `user` that kubectl would use, and return when they expire."""
-    if "auth-provider" in user:  # the package writes such a user back to its file
+    """Reduce the kubeconfig's `user` to the credentials that kubectl would use.
+
+    This runs the credential plugin if the user has no other credentials. Return the expiry of the
+    plugin's credentials in Unix time, or infinity in any other case.
+    """
+    # Leave a user with an auth-provider unchanged, because the `kubernetes` package writes that
+    # user back to the kubeconfig file when it refreshes the token.
+    if "auth-provider" in user:
         return math.inf
     if "tokenFile" in user and "token" in user:
-        with contextlib.suppress(OSError):  # the inline token stands in for a missing file
+        # Prefer tokenFile, but keep the inline token if that file is empty or cannot be read.
+        with contextlib.suppress(OSError):
             if (Path(user.path).parent / user["tokenFile"]).read_bytes().strip():
                 del user.value["token"]
     has_certificate = all(
@@ -186,9 +224,10 @@ def _choose_credentials(user: ConfigNode, cluster: ConfigNode, where: str) -> fl
         return math.inf
     try:
         credential = run_plugin(user, cluster)
-    except Exception as error:  # noqa: BLE001 - its text may quote what the plugin printed
+    except Exception as error:  # noqa: BLE001 - Any error's text may contain a credential.
         plugin = user["exec"].value
-        # Its arguments may be secret, also if somebody wrote them into the command.
+        # Name only the program, because the plugin's arguments may be secret. Also cut off flags
+        # that were written into `command` instead of `args`.
         program = repr(str(plugin.get("command")).partition(" -")[0])
         advice = f"Run {program:.200} by hand to see why"
         if isinstance(error, FileNotFoundError):
@@ -203,7 +242,7 @@ def _choose_credentials(user: ConfigNode, cluster: ConfigNode, where: str) -> fl
 
 
 def _files(paths: str) -> Iterator[str]:
-    """List the files that `paths` names, without missing and empty ones, as kubectl does."""
+    """Yield the kubeconfig files in `paths`, skipping missing and empty ones as kubectl does."""
     named = [Path(each).expanduser() for each in paths.split(os.pathsep) if each]
     if not (found := [each for each in named if exists(each)]):
         why = f"names {paths}, where no file is. Name a kubeconfig that can be used"
@@ -217,7 +256,10 @@ def _files(paths: str) -> Iterator[str]:
 
 
 def _impersonation(user: Mapping[str, Any]) -> dict[str, list[str]]:
-    """Return the headers for `as` and the related fields, which the package ignores."""
+    """Return the Impersonate-* headers for the kubeconfig fields `as`, `as-groups` and so on.
+
+    The `kubernetes` package ignores these fields.
+    """
     headers = {
         "Impersonate-User": [user.get("as")],
         "Impersonate-Uid": [user.get("as-uid")],
@@ -232,12 +274,15 @@ def _impersonation(user: Mapping[str, Any]) -> dict[str, list[str]]:
 
 @contextlib.contextmanager
 def _blame(why: str) -> Iterator[None]:
-    """Turn any error into a ConfigError that quotes nothing of it."""
+    """Replace any exception in the block with a ConfigError that has the explanation `why`.
+
+    The original message is left out, because it may contain credentials from the kubeconfig.
+    """
     try:
         yield
     except ConfigError:
         raise
-    except Exception as error:  # noqa: BLE001 - the parsers raise anything
+    except Exception as error:  # noqa: BLE001 - The parsers can raise any type of exception.
         if isinstance(error, yaml.MarkedYAMLError) and (mark := error.problem_mark):
             why = f"{mark.name}:{mark.line + 1} is not valid YAML"
             if r"'\t'" in (error.problem or ""):

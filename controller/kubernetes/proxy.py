@@ -1,6 +1,6 @@
-"""Which proxy the environment names for a server, by the rules of kubectl.
+"""Chooses a server's proxy from HTTPS_PROXY, HTTP_PROXY and NO_PROXY, as kubectl does.
 
-urllib, requests and the `kubernetes` package each read these variables in another way.
+urllib, requests and the `kubernetes` package each interpret these variables differently.
 """
 
 import contextlib
@@ -14,7 +14,10 @@ from informers.server import Server, http_url
 
 
 def with_proxy(server: Server, environ: Mapping[str, str]) -> Server:
-    """Return the server with the environment's proxy, unless it has its own. Raises ConfigError."""
+    """Return the server with the proxy from the environment, unless it already has a proxy.
+
+    Raises ConfigError if the environment variable is not a usable URL.
+    """
     if server.proxy or not (variable := proxy_variable(server.url.url, environ)):
         return server
     try:
@@ -24,7 +27,7 @@ def with_proxy(server: Server, environ: Mapping[str, str]) -> Server:
 
 
 def proxy_variable(server: str, environ: Mapping[str, str]) -> str | None:
-    """Return the name of the variable whose proxy applies to the URL `server`, if any."""
+    """Return the name of the environment variable with the proxy for the URL `server`, or None."""
     url = urlsplit(server)
     host, port = url.hostname or "", url.port or (443 if url.scheme == "https" else 80)
     if host == "localhost":
@@ -38,7 +41,7 @@ def proxy_variable(server: str, environ: Mapping[str, str]) -> str | None:
 
 
 def _covers(entry: str, host: str, port: int) -> bool:
-    """Tell whether a NO_PROXY entry covers the server.
+    """Return whether an entry of NO_PROXY matches the host and port.
 
     An entry is `*`, a network, or an address or a domain with an optional port.
     """
@@ -51,7 +54,8 @@ def _covers(entry: str, host: str, port: int) -> bool:
     try:
         address = ipaddress.ip_address(host)
     except ValueError:
-        if entry.startswith((".", "*.")):  # subdomains only
+        # An entry such as ".example.org" matches subdomains, but not example.org itself.
+        if entry.startswith((".", "*.")):
             return host.endswith(entry.removeprefix("*"))
         return bool(entry) and f".{host}".endswith(f".{entry}")
     with contextlib.suppress(ValueError):

@@ -1,4 +1,4 @@
-"""What this operator's label, annotations and expiry say about an object."""
+"""Interprets an object's instance label, pause and dry-run annotations, and spec.expiresAt."""
 
 import datetime
 
@@ -30,66 +30,74 @@ __all__ = [
 
 
 def in_dry_run(resource: Resource) -> bool:
-    """Tell whether the object only asks what would be done."""
+    """Return whether the object is in dry-run, where changes are reported but not made."""
     return resource.asks_for(DRY_RUN_ANNOTATION)
 
 
 def is_paused(resource: Resource) -> bool:
-    """Tell whether nothing is to be done for the object."""
+    """Return whether the object's annotation pauses its reconciliation."""
     return resource.asks_for(PAUSED_ANNOTATION)
 
 
 def is_suspended(resource: Resource) -> bool:
-    """Tell whether the object is paused or in dry-run, so that its spec changes nothing now."""
+    """Return whether the object is paused or in dry-run, so that its spec is not applied now."""
     return is_paused(resource) or in_dry_run(resource)
 
 
 def reserves_name(resource: Resource, *, is_named: bool = False) -> bool:
-    """Tell whether the object claims its name in lldap. A paused object does.
+    """Return whether the object competes with other objects for its username or group name.
 
-    An object in dry-run reserves nothing, unless the owner has named it as its successor.
+    A paused object does, and an object that is being deleted does not. An object in dry-run
+    competes only if `is_named` is set, which means that the current owner names it as successor.
     """
     return not resource.deleting and (is_named or not in_dry_run(resource))
 
 
 def can_inherit(resource: Resource) -> bool:
-    """Tell whether the object can take over what a deleted object owned, right now."""
+    """Return whether the object can take over a deleted object's lldap account or group now."""
     return not resource.deleting and not is_suspended(resource)
 
 
 def expiry_of(resource: Resource) -> datetime.datetime | None:
-    """Return spec.expiresAt of a user or membership, also if another field is invalid."""
+    """Return spec.expiresAt of an LldapUser or LldapMembership, or None if unset or malformed.
+
+    The other fields of the spec need not be valid.
+    """
     return parse_expiry(resource.spec.get("expiresAt"))
 
 
 def has_expired(resource: Resource, now: datetime.datetime) -> bool:
-    """Tell whether spec.expiresAt of a user or membership has come."""
+    """Return whether spec.expiresAt of an LldapUser or LldapMembership has been reached."""
     expiry = expiry_of(resource)
     return expiry is not None and expiry <= now
 
 
 def may_be_disabled(user: Resource, now: datetime.datetime | None = None) -> bool:
-    """Tell from an LldapUser alone whether it may be disabled: at `now`, or else at any time.
+    """Return whether the LldapUser's spec or status suggests that its account is disabled.
 
-    This only picks objects for the indexes and queues. `controller.login.disabled` has the rule.
+    Without `now`, any spec.expiresAt counts, even one in the future. This estimate only selects
+    objects for indexes and work queues. `controller.login.disabled` makes the actual decision.
     """
     expires = has_expired(user, now) if now else user.spec.get("expiresAt")
     return bool(user.spec.get("disabled") or DISABLED_BY in user.recorded or expires)
 
 
 def instance_of(obj: Object) -> str:
-    """Return the instance that an object belongs to, also without the label."""
+    """Return the operator instance in the object's label, or the default instance without one."""
     labels = obj["metadata"].get("labels") or {}
     return labels.get(INSTANCE_LABEL) or DEFAULT_INSTANCE
 
 
 def service(resource: Resource, instance: str) -> Service:
-    """Return how this operator relates to the object, by its label and status."""
+    """Return whether this operator instance serves, awaits, releases or ignores the object.
+
+    The result compares `instance` with the object's instance label and with status.instance.
+    """
     return service_of(resource.raw, instance)
 
 
 def service_of(obj: Object, instance: str) -> Service:
-    """Return the same as `service`, for an object as plain JSON."""
+    """Return the `Service` of this instance for an object that is given as a plain dict."""
     recorded = (obj.get("status") or {}).get("instance")
     if instance_of(obj) == instance:
         return Service.SERVED if recorded in (None, "", instance) else Service.HELD

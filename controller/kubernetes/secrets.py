@@ -10,20 +10,24 @@ from informers import PatchType, RestClient, StatusError, StatusKind
 
 
 def is_generated(secret: Resource) -> bool:
-    """Return whether an operator made the Secret."""
+    """Return whether the Secret has the managed-by label of Secrets that the operator generates."""
     return secret.labels.items() >= GENERATED_LABELS.items()
 
 
 def owners_but_users(secret: Resource) -> list[Object]:
-    """Return the Secret's owner references without the one that version 0.1.0 wrote."""
+    """Return the Secret's owner references, except those in which an LldapUser is controller.
+
+    Release 0.1.0 put such a reference on the Secrets that it generated.
+    """
     ours = user_owners(secret.metadata)
     return [owner for owner in secret.owners if owner not in ours]
 
 
 class Secrets:
-    """Sends the requests for Secrets. It is thread-safe, and raises what the REST client raises.
+    """Reads and writes Secrets on the API server. It is thread-safe.
 
-    A change is refused if the Secret is no longer the version that was read.
+    A patch or deletion fails if the Secret has changed since the caller read it. Errors of the REST
+    client are raised.
     """
 
     def __init__(self, rest: RestClient, kube: Kube) -> None:
@@ -31,7 +35,7 @@ class Secrets:
         self._kube = kube
 
     def read(self, namespace: str, name: str) -> Object | None:
-        """Return the Secret, or None if there is none. The caller must not keep its values."""
+        """Read the Secret, or return None if it does not exist. Do not cache its values."""
         try:
             return self._kube.secret(namespace, name)
         except StatusError as error:
@@ -50,7 +54,7 @@ class Secrets:
             self._kube.create_secret(secret)
 
     def patch(self, secret: Resource, metadata: Object, data: Object | None = None) -> None:
-        """Merge metadata and data into the Secret. None removes an entry."""
+        """Merge `metadata` and `data` into the Secret. A key whose value is None is removed."""
         body = {"metadata": {**metadata, **_version(secret)}, "data": data or {}}
         self._rest.patch(
             _path(secret), body, content_type=PatchType.MERGE, field_manager=FIELD_MANAGER

@@ -1,4 +1,4 @@
-"""Logs in with the Pod's service account, through the `kubernetes` package."""
+"""Loads the credentials of the Pod's service account with the `kubernetes` package."""
 
 import contextlib
 import os
@@ -13,14 +13,18 @@ from informers.server import Server, TlsContexts, http_url
 
 
 def is_mounted() -> bool:
-    """Tell whether this process runs in a Pod that has the files of a service account."""
+    """Return whether this process runs in a Pod with a mounted service account token."""
     variables = incluster_config.SERVICE_HOST_ENV_NAME, incluster_config.SERVICE_PORT_ENV_NAME
     files = incluster_config.SERVICE_TOKEN_FILENAME, incluster_config.SERVICE_CERT_FILENAME
     return all(map(os.environ.get, variables)) and all(exists(Path(each)) for each in files)
 
 
 def load_service_account(contexts: TlsContexts) -> Server:
-    """Return the Pod's API server, whose token is read again every minute. Raises ConfigError."""
+    """Return the address and credentials for reaching the API server from inside a Pod.
+
+    The token file is read again every minute. Raises ConfigError if the service account is
+    unusable.
+    """
     settings = Configuration(proxy="")
     try:
         load_incluster_config(settings)
@@ -30,7 +34,7 @@ def load_service_account(contexts: TlsContexts) -> Server:
         raise mistaken("KUBERNETES_SERVICE_HOST", why) from None
 
     def authorization() -> str:
-        # While the file is empty or missing, the last token is the best there is.
+        # If the token file is empty or missing at the moment, keep using the previous token.
         with contextlib.suppress(ConfigException, OSError):
             settings.refresh_api_key_hook(settings)
         return str(settings.api_key["BearerToken"])

@@ -1,4 +1,7 @@
-"""Finalizers and statuses of `controller.harness`, under the path and signatures of 0.1.0."""
+"""Keeps the import path and signatures that the finalizer and status helpers had in 0.1.0.
+
+The implementation is in `controller.harness`.
+"""
 
 from collections.abc import Callable
 
@@ -26,12 +29,12 @@ __all__ = [
 
 
 def ours(status: Object) -> Object:
-    """Return the part of a status that the operator applies, without the conditions of others."""
+    """Return the part of a status that the operator writes, without other tools' conditions."""
     return statuswriter.ours(status, CONDITION_TYPES)
 
 
 class StatusWriter(statuswriter.StatusWriter):
-    """Calls each of `written` after a status was stored."""
+    """Writes an object's status, and calls the `written` callbacks after each successful write."""
 
     def __init__(self, kube: ObjectClient, *written: Callable[[Resource], None]) -> None:
         def on_status_write(resource: Resource, error: BaseException | None) -> None:
