@@ -248,7 +248,8 @@ def explain_probe(error: Exception) -> ReasonedError:
     if known is not None:
         return known
     unknown = fail(
-        Reason.LLDAP_UNAVAILABLE, f"lldap could not be asked ({type(error).__name__}); see the log"
+        Reason.LLDAP_UNAVAILABLE,
+        f"unexpected error while contacting lldap ({type(error).__name__}); see the operator's log",
     )
     unknown.__cause__ = error
     return unknown

@@ -92,8 +92,9 @@ class LabelledInstances:
         self.events.warning(
             resource,
             EventReason.LEFT_ALONE,
-            f"what {resource.key} stood for stays in lldap as it is: it is in the lldap of "
-            f"instance {resource.recorded.get('instance')}, whose operator never released it",
+            f"{resource.key} was deleted before the operator of instance "
+            f"{resource.recorded.get('instance')} released it, so its data stays in lldap as it "
+            "is. If the data is no longer needed, delete it in that instance's lldap",
         )
 
     def on_released(self, resource: Resource) -> None:
@@ -101,6 +102,5 @@ class LabelledInstances:
         self.events.normal(
             resource,
             EventReason.RELEASED,
-            f"{resource.key} no longer belongs to instance {self.name}; what it stood for stays "
-            "in lldap",
+            f"{resource.key} no longer belongs to instance {self.name}; its data stays in lldap",
         )

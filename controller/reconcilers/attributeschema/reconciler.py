@@ -142,8 +142,8 @@ class AttributeSchemaReconciler:
             raise fail(
                 Reason.SCHEMA_MISMATCH,
                 f"attribute {wanted.name} of {spec.target}s is in lldap with "
-                f"{', '.join(_differences(wanted, live))}: declare what is there or choose another "
-                "attributeName; lldap cannot change an attribute",
+                f"{', '.join(_differences(wanted, live))}: make the spec match lldap or choose "
+                "another attributeName; lldap cannot change an attribute",
             )
         self.telemetry.record_reconcile(resource)
         return converged(

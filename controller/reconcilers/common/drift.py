@@ -71,7 +71,7 @@ def describe_undone(resource: Resource, what: str, name: str) -> tuple[str, str]
     if is_user and name == "email":
         edit = f"ask {user} for the address, which was not recorded, and write it into spec.email"
     elif is_user and not resource.spec.get("profilePolicy"):
-        edit += "; profilePolicy: InitialOnly leaves to people what they may edit"
+        edit += "; profilePolicy: InitialOnly lets people edit their own profile in lldap"
     elif not is_user and name == "displayName":
         edit += ", and into every manifest that names the group"
     labels: dict[str, tuple[str, str]] = {
