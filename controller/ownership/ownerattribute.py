@@ -173,9 +173,9 @@ class OperatorAttribute:
             values = "list of Strings" if self._shape.is_list else "single String"
             raise fail(
                 Reason.UNSUPPORTED_SERVER,
-                f"lldap has an attribute {live.name} of {target.name.lower()}s that is not a "
-                f"{values}, neither visible nor editable: the operator cannot note what it "
-                f"manages. To fix that, {webui.delete_from_schema(target.name, live.name)}",
+                f"the operator cannot use lldap's attribute {live.name} of {target.name.lower()}s, "
+                f"which must be a {values} that users can neither see nor edit. To fix that, "
+                f"{webui.delete_from_schema(target.name, live.name)}",
             )
         return live is not None
 
