@@ -27,7 +27,7 @@ def require_object(answer: Object) -> Object:
     metadata = answer.get("metadata")
     if isinstance(metadata, dict) and metadata.get("uid") and metadata.get("resourceVersion"):
         return answer
-    raise UnexpectedAnswer("the answer is no object with a uid and a resourceVersion")
+    raise UnexpectedAnswer("the response is not an object with a uid and a resourceVersion")
 
 
 class ObjectClient:
@@ -96,7 +96,7 @@ class ObjectClient:
             answer = self._rest.get(self.path(kind, namespace), query=list(query.items()))
             items = answer.get("items")
             if not isinstance(items, list):
-                raise UnexpectedAnswer("the answer is no list of objects")
+                raise UnexpectedAnswer("the response is not a list of objects")
             yield from ({**require_object(item), "kind": kind} for item in items)
             token = (answer.get("metadata") or {}).get("continue")
             if not token:

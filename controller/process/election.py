@@ -179,14 +179,14 @@ class LeaseLock:
             answer = self._client.put(self._path, body, timeout=timeout)
         lease = _lease_of(answer)
         if lease.record != record:
-            msg = f"{self}: the answer to a write does not show what was written"
+            msg = f"{self}: the API server's response does not contain the written values"
             raise UnexpectedAnswer(msg)
         return lease
 
 
 def _lease_of(raw: Object) -> Lease:
     if not resource_version_of(raw):
-        msg = "a Lease without a resourceVersion"
+        msg = "the API server returned a Lease without a resourceVersion"
         raise UnexpectedAnswer(msg)
     spec = raw.get("spec") or {}
     return Lease(
@@ -293,10 +293,10 @@ class LeaderElector:
             raise NotLeader(msg)
         now = self._clock.monotonic()
         if now < term.may_work_at:
-            msg = "calls of the leader before this one may still be under way"
+            msg = "requests of the previous leader may still be in flight"
             raise NotLeader(msg)
         if now + timeout > term.renewed_at + self._times.usable:
-            msg = f"the {self._lock} may be over before this call is"
+            msg = f"the {self._lock} could expire before this request ends"
             raise NotLeader(msg)
 
     def check(self) -> str | None:

@@ -119,7 +119,12 @@ class TokenGuard:
                 return HTTPStatus.UNAUTHORIZED
             return None if self._may(user, path, verb) else HTTPStatus.FORBIDDEN
         except ApiFailure as error:
-            _logger.warning("nobody may read %s, a review failed: %s", path, error)
+            _logger.warning(
+                "a request for %s was refused, because its token could not be checked "
+                "(TokenReview or SubjectAccessReview failed): %s",
+                path,
+                error,
+            )
             return HTTPStatus.SERVICE_UNAVAILABLE
 
     def _authenticate(self, token: str) -> Object | None:
@@ -168,7 +173,7 @@ class CertificateFiles:
                 self._reported = why
                 _logger.warning(
                     "METRICS_TLS_CERT_FILE and METRICS_TLS_KEY_FILE cannot be used any more (%s): "
-                    "the certificate before stays in use",
+                    "the previous certificate stays in use",
                     why,
                 )
         return self._context

@@ -199,7 +199,10 @@ class Runner:
         self._talking.stop()
         self._election.stop()
         if not idle:
-            _LOG.warning("calls are still under way and are cut off; the Lease is left to run out")
+            _LOG.warning(
+                "running reconciles are cut off by the shutdown; the Lease is not "
+                "released, so the next leader waits until it expires"
+            )
         elif self._stop.lease_lost is None:
             # Release the Lease and send the last events in a separate thread, so that an
             # unresponsive API server cannot delay the exit beyond the deadline.
@@ -227,4 +230,4 @@ class Runner:
         # Threads that are still running are blocked in calls that cannot be aborted. They are
         # daemon threads, so they end with the process.
         if running:
-            _LOG.warning("still in a call at the end: %s", ", ".join(running))
+            _LOG.warning("threads still blocked in a call at exit: %s", ", ".join(running))

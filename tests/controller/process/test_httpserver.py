@@ -321,5 +321,5 @@ def test_without_a_token_nobody_is_asked(authorization):
 )
 def test_whoever_is_not_known_or_not_allowed_is_refused(answers, status, caplog):
     assert read(Reviews(*answers), f"bearer {TOKEN}") == status
-    assert ("a review failed" in caplog.text) == (status == 503)
+    assert ("token could not be checked" in caplog.text) == (status == 503)
     assert TOKEN not in caplog.text
