@@ -1,4 +1,7 @@
-"""Metrics in the names, labels and buckets that client-go and controller-runtime have."""
+"""Defines the Prometheus metrics for reconciles, queues, requests, informers and leader election.
+
+Where client-go or controller-runtime has the same metric, its name, labels and buckets are used.
+"""
 
 from collections.abc import Callable, Iterator, Sequence
 from functools import cache
@@ -17,7 +20,8 @@ from prometheus_client.registry import Collector
 from controller.harness import Result
 from workqueue import QueueStats
 
-# They double all series, and client-go has none.
+# Switch off the `*_created` series that prometheus-client adds to each counter and histogram.
+# They would greatly increase the number of series, and client-go does not export them.
 disable_created_metrics()  # type: ignore[no-untyped-call]
 
 RESULTS: Final = ("success", "error", "requeue", "requeue_after")
@@ -37,7 +41,7 @@ QUEUE_SECONDS: Final = tuple(float(f"1e{exponent}") for exponent in range(-8, 4)
 
 
 class MetricsRow(NamedTuple):
-    """One metric in the docs."""
+    """The description of one metric, which becomes a row in the table of metrics in the docs."""
 
     name: str
     type: str
@@ -45,48 +49,54 @@ class MetricsRow(NamedTuple):
     labels: tuple[str, ...]
 
     def family(self) -> CounterMetricFamily | GaugeMetricFamily:
-        """A counter or gauge for one scrape."""
+        """Return an empty counter or gauge family, which a collector fills during one scrape."""
         kind = CounterMetricFamily if self.type == "counter" else GaugeMetricFamily
         return kind(self.name, self.meaning, labels=self.labels)
 
 
 class Families:
-    """Makes metrics in a registry of its own, and remembers them for the docs."""
+    """Creates metrics in its own Prometheus registry, and lists them in `table` for the docs."""
 
     def __init__(self) -> None:
         self.registry = CollectorRegistry()
         self.table: list[MetricsRow] = []
 
     def note(self, name: str, kind: str, meaning: str, labels: Sequence[str] = ()) -> MetricsRow:
-        """Describe a metric that a collector makes at each scrape."""
+        """Add a metric to the table for the docs, without registering it with Prometheus.
+
+        A custom collector calls this directly for the metrics that it computes at each scrape.
+        """
         self.table.append(MetricsRow(name, kind, meaning, tuple(labels)))
         return self.table[-1]
 
     def counter(self, name: str, meaning: str, labels: Sequence[str] = ()) -> Counter:
-        """Make a counter."""
+        """Create and register a counter, and add it to the table for the docs."""
         self.note(name, "counter", meaning, labels)
         return Counter(name, meaning, labels, registry=self.registry)
 
     def gauge(self, name: str, meaning: str, labels: Sequence[str] = ()) -> Gauge:
-        """Make a gauge."""
+        """Create and register a gauge, and add it to the table for the docs."""
         self.note(name, "gauge", meaning, labels)
         return Gauge(name, meaning, labels, registry=self.registry)
 
     def histogram(
         self, name: str, meaning: str, buckets: Sequence[float], labels: Sequence[str]
     ) -> Histogram:
-        """Make a histogram."""
+        """Create and register a histogram, and add it to the table for the docs."""
         self.note(name, "histogram", meaning, labels)
         return Histogram(name, meaning, labels, buckets=buckets, registry=self.registry)
 
 
 _T = TypeVar("_T")
 Reconcile = Callable[[_T], Result]
-"""One pass over an object, given the object or its key."""
+"""A function that reconciles one object, given the object or its key."""
 
 
 class ReconcileMetrics:
-    """controller_runtime_*: what the workers do, at 0 for each controller from the start."""
+    """The `controller_runtime_*` metrics, which count and time reconciles.
+
+    The series of each controller are exported at 0 from the start.
+    """
 
     def __init__(self, families: Families, controllers: Sequence[str]) -> None:
         self._total = families.counter(
@@ -126,7 +136,8 @@ class ReconcileMetrics:
             "Worker threads that are reconciling an object now.",
             ("controller",),
         )
-        self._total_of = cache(self._total.labels)  # finding a series costs more than counting
+        # Cache the lookup of a series by its labels, because it is slower than the increment.
+        self._total_of = cache(self._total.labels)
         counters = (self._errors, self._terminal, self._panics, timeouts)
         for controller in controllers:
             for metric in (*counters, self._time, self.max_concurrent, self._active):
@@ -135,7 +146,10 @@ class ReconcileMetrics:
                 self._total.labels(controller, result)
 
     def measured(self, controller: str, reconcile: Reconcile[_T]) -> Reconcile[_T]:
-        """`reconcile`, counted and timed. What it raises nobody foresaw: it passes through."""
+        """Wrap `reconcile` so that each call is counted and timed.
+
+        An exception from `reconcile` is unexpected, so it is counted as a panic and raised again.
+        """
         active, time = self._active.labels(controller), self._time.labels(controller)
 
         def run(key: _T) -> Result:
@@ -165,19 +179,24 @@ class ReconcileMetrics:
 
 
 class QueueDurations(NamedTuple):
-    """Holds the two histograms of one queue. Any thread may call them."""
+    """Callbacks that record how long a key waited in a work queue, and how long its work took.
+
+    Any thread may call them.
+    """
 
     queue_duration: Callable[[float], None]
     work_duration: Callable[[float], None]
 
 
 class WorkqueueMetrics(Collector):
-    """Reads the figures of each queue when it is scraped. It is thread-safe."""
+    """A Prometheus collector for the `workqueue_*` metrics. It is thread-safe."""
 
     def __init__(self, families: Families) -> None:
         labels = ("name", "controller")
         self._queues: dict[str, Callable[[], QueueStats]] = {}
-        self._priorities = {0}  # one that was seen stays, at 0
+        # All queue priorities seen so far. A priority with no waiting keys is exported with a depth
+        # of 0, so that its series does not disappear.
+        self._priorities = {0}
         self._depth = families.note(
             "workqueue_depth", "gauge", "Objects that wait for a worker.", (*labels, "priority")
         )
@@ -220,13 +239,16 @@ class WorkqueueMetrics(Collector):
         families.registry.register(self)
 
     def register(self, name: str, stats: Callable[[], QueueStats]) -> QueueDurations:
-        """Export the queue `name` from now on."""
+        """Start exporting the metrics of the queue `name`. Each scrape calls `stats`.
+
+        Return the callbacks with which the queue records its durations.
+        """
         self._queues = {**self._queues, name: stats}
         queued, worked = self._queued.labels(name, name), self._worked.labels(name, name)
         return QueueDurations(queued.observe, worked.observe)
 
     def collect(self) -> Iterator[CounterMetricFamily | GaugeMetricFamily]:
-        """One look at each queue."""
+        """Read the current statistics of each registered queue, and return them as metrics."""
         rows = (self._depth, self._unfinished, self._longest, self._adds, self._retries)
         families = depth, unfinished, longest, adds, retries = [row.family() for row in rows]
         for name, look in self._queues.items():
@@ -244,8 +266,9 @@ class WorkqueueMetrics(Collector):
 class RestMetrics:
     """Counts and times the requests to the API server. It is thread-safe.
 
-    client-go has three more: rate limiter (there is none here), DNS (not told apart from
-    connecting) and retries (nothing is retried below the work queue).
+    Three of client-go's metrics are left out. There is no client-side rate limiter to measure. DNS
+    lookups are not timed separately from connecting. Retries are not counted, because a failed
+    request is retried through the work queue and not by the client.
     """
 
     def __init__(self, families: Families) -> None:
@@ -294,7 +317,7 @@ class RestMetrics:
         request_bytes: int,
         response_bytes: int,
     ) -> None:
-        """A request was sent, and answered or not."""
+        """Record one request to the API server, whether or not a response arrived."""
         requests, duration, sent, received = self._series(code, method, host)
         requests.inc()
         duration.observe(seconds)
@@ -333,22 +356,23 @@ class InformerMetrics:
         )
 
     def listed(self, name: str, seconds: float, objects: int) -> None:
-        """A whole list replaced the cache."""
+        """Record that the informer `name` has listed all its objects and replaced its cache."""
         self._lists.labels(name).observe(seconds)
         self._objects.labels(name).set(objects)
-        self._handler_failures.labels(name)  # an increase from nothing is not seen
+        # Create the failure series at 0, or Prometheus's `increase()` would miss the first failure.
+        self._handler_failures.labels(name)
         self._failures.labels(name, "ConnectionFailed")
 
     def event(self, name: str, event_type: str) -> None:
-        """A watch event came."""
+        """Count a watch event that the informer `name` has received."""
         self._events_of(name, event_type).inc()
 
     def failed(self, name: str, error: str) -> None:
-        """A list or a watch failed."""
+        """Count a failed list or watch request of the informer `name`."""
         self._failures.labels(name, error).inc()
 
     def handler_failed(self, name: str) -> None:
-        """A handler raised."""
+        """Count an exception that an event handler of the informer `name` has raised."""
         self._handler_failures.labels(name).inc()
 
 
@@ -368,10 +392,10 @@ class ElectionMetrics:
         )
 
     def leading(self, lease: str, *, leader: bool) -> None:
-        """The election began, was won or is over."""
+        """Record whether this replica currently holds the Lease."""
         self._master.labels(lease).set(int(leader))
         self._slow_path.labels(lease)
 
     def slow_path(self, lease: str) -> None:
-        """A renewal had to read first."""
+        """Count a renewal for which the leader had to read the Lease before updating it."""
         self._slow_path.labels(lease).inc()

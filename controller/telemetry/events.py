@@ -1,4 +1,4 @@
-"""The events of this operator."""
+"""Defines the reasons of the operator's Kubernetes events, and the recorder that sends events."""
 
 import enum
 import random
@@ -11,13 +11,16 @@ from controller.process.clock import Clock
 
 
 class EventReason(enum.StrEnum):
-    """Reasons of events beside those of failures, which carry the reason of the condition."""
+    """The reasons of the operator's Kubernetes events, each with its description and event type.
+
+    Events about a failed reconcile are not listed here, because they use the condition's reason.
+    """
 
     meaning: str
     type: EventType
 
     def __new__(cls, value: str, meaning: str, kind: EventType = "Normal") -> Self:
-        """With what the docs say of it."""
+        """Create an enum member from the reason, its description for the docs, and its type."""
         reason = str.__new__(cls, value)
         reason._value_, reason.meaning, reason.type = value, meaning, kind
         return reason
@@ -255,7 +258,7 @@ CONTROLLER: Final = "lldap-operator"
 
 
 class EventRecorder(events.EventRecorder):
-    """The recorder of the harness, under this operator's name."""
+    """Records Kubernetes events with `lldap-operator` as the reporting controller."""
 
     def __init__(
         self,

@@ -1,7 +1,7 @@
-"""Log records of the operator: text for people, one JSON object a line for machines.
+"""Configures the operator's log, as plain text or as one JSON object per line.
 
-Libraries other than ours are heard from WARNING on, whatever the level: the Kubernetes client
-logs whole answers at DEBUG, Secrets included, and urllib3 every path.
+Third-party libraries log only at WARNING and above, whatever LOG_LEVEL says. At DEBUG, the
+Kubernetes client would log whole responses, including Secrets, and urllib3 every request path.
 """
 
 import datetime
@@ -24,10 +24,10 @@ _logger = logging.getLogger(__name__)
 
 
 class JsonFormatter(logging.Formatter):
-    """One JSON object a line: time, level, message, logger, then the record's fields."""
+    """Formats a log record as one line of JSON with time, level, message, logger and fields."""
 
     def format(self, record: logging.LogRecord) -> str:
-        """The line, without its end."""
+        """Return the record as one line of JSON, with secrets redacted and no trailing newline."""
         line = {
             "time": _time_of(record),
             "level": record.levelname.lower(),
@@ -37,15 +37,19 @@ class JsonFormatter(logging.Formatter):
         }
         if record.exc_info:
             line["stacktrace"] = redact_with_passwords(self.formatException(record.exc_info))
-        text = json.dumps(line, ensure_ascii=False)  # which escapes only those below the space
+        text = json.dumps(line, ensure_ascii=False)
+        # json.dumps escapes only the control characters below U+0020, so escape the others here.
         return CONTROL_CHARACTERS.sub(lambda found: f"\\u{ord(found[0]):04x}", text)
 
 
 class TextFormatter(logging.Formatter):
-    """Time, level, message, fields as key=value; a traceback on lines of its own."""
+    """Formats a log record as a line of text with time, level, message and `key=value` fields.
+
+    A traceback follows on separate lines.
+    """
 
     def format(self, record: logging.LogRecord) -> str:
-        """The lines, without the last one's end."""
+        """Return the record as text, with secrets redacted and no trailing newline."""
         fields = "".join(f" {k}={v}" for k, v in _fields_of(record).items())
         head = f"{_time_of(record)} {record.levelname:<7} {_message_of(record)}{fields}"
         trace = (
@@ -55,7 +59,11 @@ class TextFormatter(logging.Formatter):
 
 
 def _message_of(record: logging.LogRecord) -> str:
-    """The message; what logging itself says of arguments that do not fit would quote them."""
+    """Return the log record's message, with secrets redacted.
+
+    If the arguments do not fit the format string, leave them out. The logging module's own error
+    report would print the arguments, which may contain a secret.
+    """
     try:
         message = record.getMessage()
     except Exception:  # noqa: BLE001 -- any __str__ may raise anything
@@ -75,11 +83,12 @@ def _time_of(record: logging.LogRecord) -> str:
 
 
 def configure(stream: TextIO, level: LogLevel, line_format: LogFormat) -> None:
-    """Send all logging to `stream`, and errors that nobody catches as well.
+    """Send all log records, warnings and uncaught exceptions to `stream`.
 
-    Once, at the start of a process; takes the place of whatever was configured before.
+    Call this once, when the process starts. It replaces the root logger's existing handlers.
     """
-    logging.raiseExceptions = False  # it would print the arguments of what cannot be written
+    # If a record cannot be written, logging would otherwise print its arguments without redaction.
+    logging.raiseExceptions = False
     handler = logging.StreamHandler(stream)
     handler.setFormatter(TextFormatter() if line_format is LogFormat.TEXT else JsonFormatter())
     root = logging.getLogger()

@@ -1,4 +1,4 @@
-"""All metrics of one process: those who count are told here, and a scrape asks for the rest."""
+"""Defines the operator's own Prometheus metrics, and gathers all metrics in one registry."""
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import cache
@@ -26,15 +26,18 @@ READY: Final = ("True", "False", "Unknown")
 CALL_SECONDS: Final = (0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0)
 
 States = Mapping[tuple[str, str, str], int]
-"""How many objects have this kind, this status of Ready and this reason."""
+"""The number of objects for each combination of kind, Ready status and Ready reason."""
 
 
 class ObjectStates(Collector):
-    """How many objects are in which state, counted at each scrape."""
+    """A Prometheus collector that counts the objects by their Ready condition at each scrape."""
 
     def __init__(self, families: Families, kinds: Sequence[str]) -> None:
         self.count: Callable[[], States] = dict
-        """Returns the counts. It must be thread-safe and quick, and must not raise."""
+        """A callback that returns the number of objects in each state.
+
+        It runs at each scrape, so it must be thread-safe and quick, and must not raise.
+        """
         self._kinds = kinds
         self._objects = families.note(
             "lldap_operator_objects",
@@ -52,11 +55,12 @@ class ObjectStates(Collector):
         families.registry.register(self)
 
     def collect(self) -> Iterator[CounterMetricFamily | GaugeMetricFamily]:
-        """The states of all objects now."""
+        """Yield the current number of objects by Ready status, and the number with a conflict."""
         ready = {(kind, status): 0 for kind in self._kinds for status in READY}
         conflicts = {(kind,): 0 for kind in self._kinds}
         for (kind, status, reason), count in self.count().items():
-            # A status is input: anybody may have written any word into it.
+            # Other clients can write any text into the Ready condition's status. Count unexpected
+            # values as Unknown, so that they do not become label values.
             ready[kind, status if status in READY else "Unknown"] += count
             conflicts[(kind,)] += count if reason == Reason.CONFLICT else 0
         for row, counts in ((self._objects, ready), (self._conflicts, conflicts)):
@@ -67,7 +71,7 @@ class ObjectStates(Collector):
 
 
 class LldapMetrics:
-    """Counts and times the calls of the lldap package. It is thread-safe."""
+    """Counts and times the operator's calls to lldap, and counts its logins. It is thread-safe."""
 
     def __init__(self, families: Families) -> None:
         calls = families.counter(
@@ -91,20 +95,22 @@ class LldapMetrics:
             self._logins.labels(outcome)
 
     def observe_call(self, operation: str, outcome: str, seconds: float) -> None:
-        """A call ended."""
+        """Record the outcome and the duration of a finished call to lldap."""
         self._calls_of(operation, outcome).inc()
         self._duration_of(operation).observe(seconds)
 
     def observe_login(self, outcome: str) -> None:
-        """A login ended."""
+        """Count one attempt of the operator to log in to lldap, by its outcome."""
         self._logins.labels(outcome).inc()
 
 
 class Metrics:
-    """Holds the metrics of one process. It is thread-safe.
+    """Holds all Prometheus metrics of one operator process. It is thread-safe.
 
-    The libraries tell theirs by their own protocols. The operator's are prometheus-client's, for
-    whoever knows of an event; gauges are given a function that is quick and does not raise.
+    The work queues, informers and clients report through adapters such as `self.workqueue`. The
+    operator's own metrics are plain prometheus-client objects, which callers update directly. Most
+    gauges get a callback through `set_function`. The callback runs at each scrape, so it must be
+    quick and must not raise.
     """
 
     def __init__(self, kinds: Sequence[str]) -> None:
@@ -198,7 +204,11 @@ class Metrics:
         self._begin(kinds)
 
     def _begin(self, kinds: Sequence[str]) -> None:
-        """Export series at 0: Prometheus does not see an increase from nothing."""
+        """Export the counters' known label values at 0 from the start.
+
+        Otherwise a series would first appear with the value 1, and `increase()` would miss that
+        step.
+        """
         for counter, labels in (
             (self.drift_found, kinds),
             (self.drift_repaired, kinds),

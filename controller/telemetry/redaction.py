@@ -1,4 +1,4 @@
-"""Keeps passwords out of the log, should a message or a traceback ever quote one."""
+"""Keeps passwords out of the log, in case a message or a traceback quotes a password."""
 
 import base64
 import json
@@ -15,23 +15,32 @@ from lldap.passwords import Passwords
 
 REDACTED: Final = "[redacted]"
 SHORTEST: Final = 4
-"""Characters. A shorter value would be cut out of half of all words, and so be given away."""
+"""The minimum length, in characters, of a secret that is redacted.
+
+A shorter secret would also match inside ordinary words, and the gaps would reveal it.
+"""
 
 KEPT: Final = 3
-"""Values kept under one name: an answer on its way may still hold the one before a rotation."""
+"""How many successive values of one secret are redacted.
+
+After a secret is rotated, a response that is still in flight may contain the previous value.
+"""
 
 
 class Redactor:
-    """Replaces registered secret values in text, in the forms in which they turn up in messages.
+    """Replaces registered secrets in a text with "[redacted]". It is thread-safe.
 
-    As they are, as Python and JSON quote them, URL-encoded, in base64 (also in the middle of
-    something longer, as in a Basic header). It cannot see values that it was not told, nor a part
-    of one: messages must be made without secrets; this is for the one that was not. It is
-    thread-safe.
+    It finds a secret as plain text, quoted by Python or JSON, URL-encoded, and in base64, even
+    inside a longer base64 string such as a Basic authentication header.
+
+    It cannot find an unregistered secret or a part of a secret. It is therefore only a safety net,
+    and code must still keep secrets out of its messages.
     """
 
     def __init__(self) -> None:
-        self._lock = threading.Lock()  # guards _values; _pattern is replaced as a whole under it
+        # The lock guards `_values` and writes to `_pattern`. Reading `_pattern` needs no lock,
+        # because it is replaced in a single assignment.
+        self._lock = threading.Lock()
         self._values: dict[str, list[str]] = {}
         self._pattern: re.Pattern[str] | None = None
 
@@ -39,7 +48,10 @@ class Redactor:
         return f"<Redactor of {len(self._values)} secrets>"
 
     def register(self, name: str, value: str) -> None:
-        """From now on, keep `value` out, and the two that had this `name` before it."""
+        """Redact `value` from now on, unless it is shorter than `SHORTEST`.
+
+        The two previous values that were registered under `name` stay redacted too.
+        """
         with self._lock:
             values = self._values.setdefault(name, [])
             if value in values or len(value) < SHORTEST:
@@ -50,20 +62,24 @@ class Redactor:
             self._pattern = _pattern_of(known)
 
     def redact(self, text: str) -> str:
-        """`text` without any registered value."""
+        """Return `text` with each registered secret replaced by "[redacted]"."""
         pattern = self._pattern
         return text if pattern is None else pattern.sub(REDACTED, text)
 
 
 REDACTOR: Final = Redactor()
-"""The operator's own secrets. One for the process, as the log is."""
+"""The process-wide redactor for the operator's own secrets, such as its lldap password."""
 
 _PASSWORDS: ContextVar[list[bytes]] = ContextVar("passwords")
 
 
 @contextmanager
 def password_scope() -> Iterator[None]:
-    """One reconcile. Users' passwords are registered for this thread until it ends."""
+    """Remember the passwords that this thread passes to `register_password` until the block ends.
+
+    Each reconcile runs in such a block, so this module forgets users' passwords after the
+    reconcile.
+    """
     token = _PASSWORDS.set([])
     try:
         yield
@@ -72,26 +88,31 @@ def password_scope() -> Iterator[None]:
 
 
 def register_password(password: bytes) -> None:
-    """Have a user's password redacted for the rest of the `password_scope`."""
+    """Register a user's password for redaction until the current `password_scope` block ends.
+
+    Outside such a block, the call has no effect.
+    """
     _PASSWORDS.get([]).append(password)
 
 
 def redact_with_passwords(text: str) -> str:
-    """For tracebacks and the lines of libraries: `text` without users' passwords too.
+    """Redact the operator's secrets, and the users' passwords of the current reconcile, in `text`.
 
-    Not for the operator's own sentences: by choosing a password, a tenant could erase from them
-    the name of an account or group.
+    Use this for tracebacks and for the log messages of third-party libraries. Do not use it for the
+    operator's own messages. A user could otherwise hide the name of an account or group from the
+    log by choosing that name as a password.
     """
     text = REDACTOR.redact(text)
     values = [each.decode(errors="surrogateescape") for each in _PASSWORDS.get([])]
     forms = {form for value in values if len(value) >= SHORTEST for form in _forms(value)}
-    for form in sorted(forms, key=len, reverse=True):  # no pattern: `re` would cache it
+    # Do not use a regular expression, because the cache of `re` would keep the passwords in memory.
+    for form in sorted(forms, key=len, reverse=True):
         text = text.replace(form, REDACTED)
     return text
 
 
 class RedactedPasswords(Passwords):
-    """Registers every password that is set or proved."""
+    """A client for lldap's password operations that registers each password for log redaction."""
 
     def set_password(
         self, username: str, password: bytes, *, registered: Callable[[], None] = lambda: None
@@ -101,7 +122,7 @@ class RedactedPasswords(Passwords):
         return super().set_password(username, password, registered=registered)
 
     def has_password(self, username: str, password: bytes) -> bool:
-        """Tell whether the password logs in, and keep it out of the logs."""
+        """Return whether the user can log in with the password, and keep it out of the logs."""
         register_password(password)
         return super().has_password(username, password)
 
@@ -111,14 +132,19 @@ class RedactedPasswords(Passwords):
         return super().end_sessions(user_id, password)
 
     def is_misregistered(self, username: str, password: bytes) -> bool:
-        """Tell whether lldap stored the password wrongly, and keep it out of the logs."""
+        """Return whether the password was set with an OPAQUE version that lldap does not speak.
+
+        The password is registered for redaction first, to keep it out of the logs.
+        """
         register_password(password)
         return super().is_misregistered(username, password)
 
 
 def _pattern_of(values: list[str]) -> re.Pattern[str]:
     forms = {form for value in values for form in _forms(value) if len(form) >= SHORTEST}
-    longest_first = sorted(forms, key=len, reverse=True)  # "a%40b" before the "a" in it
+    # Try longer strings first. If one secret is a prefix of another, matching the shorter one would
+    # leave the rest of the longer one in the log.
+    longest_first = sorted(forms, key=len, reverse=True)
     return re.compile("|".join(re.escape(form) for form in longest_first))
 
 
@@ -137,7 +163,12 @@ def _forms(value: str) -> Iterator[str]:
 
 
 def _base64_forms(raw: bytes) -> Iterator[str]:
-    """The characters of base64 that `raw` alone decides, for each of the places it can begin at."""
+    """Yield the substrings by which `raw` can be recognised inside a longer base64 string.
+
+    Base64 encodes groups of three bytes, so `raw` has three encodings, depending on its offset. The
+    characters at either end that also depend on neighbouring bytes are cut off. Each substring is
+    yielded in the standard alphabet and in the URL-safe alphabet.
+    """
     for shift in range(3):
         encoded = base64.b64encode(bytes(shift) + raw).decode().rstrip("=")
         begin = (0, 2, 3)[shift]
