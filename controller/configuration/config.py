@@ -1,7 +1,8 @@
-"""What the operator can be told: every variable once, as data, and the frozen object made of them.
+"""Declares the operator's configuration variables, and loads them into a frozen `Config`.
 
-Each is given by environment variable or by the flag of the same name (`LLDAP_URL`, `--lldap-url`);
-the flag wins; an empty text counts as not given. Mistakes are reported all at once.
+A value comes from an environment variable (`LLDAP_URL`) or from the flag of the same name
+(`--lldap-url`). The flag takes precedence, and an empty value usually counts as not set. All
+mistakes are reported together in one ConfigError.
 """
 
 import argparse
@@ -19,32 +20,46 @@ from controller.configuration.values import Address, Adoption, LogFormat, LogLev
 
 @dataclass(frozen=True, slots=True)
 class Variable:
-    """How a text becomes a value, which text stands for none, and what the value means.
-
-    `default` may name fields declared earlier in braces; without it the value is None. `shown` is
-    what the docs say instead of `default`. A variable that is added to a released operator has
-    `refuses_near_names` off: such a name may be in people's environments already. A variable
-    that `selects` what a command works on refuses an empty flag, as an unset shell variable gives.
-    """
+    """The definition of one configuration variable: its parser, default and documentation."""
 
     parse: Callable[[str], object]
+    """Converts the variable's text into its value. Raises ValueError if the text is invalid."""
     meaning: str
+    """The description of the variable in `--help` and in the docs."""
     default: str | None = None
+    """The text to parse if the variable is not set. With None, the value is then None too.
+
+    The text may refer to earlier fields of `Config` in braces, such as "{pod_namespace}".
+    """
     shown: str = ""
+    """The text that `--help` and the docs show as the default. If empty, they show `default`."""
     required: bool = False
     secret: bool = False
+    """Whether the value is a secret, which is refused as a flag and left out of `repr(config)`."""
     refuses_near_names: bool = True
+    """Whether a misspelling of this variable's name in the environment stops the operator's start.
+
+    If False, the operator only logs a warning. Use False for a variable that is added after a
+    release, because a similar name may already be set in existing installations.
+    """
     selects: bool = False
+    """Whether the variable selects the objects that a command works on.
+
+    An empty flag is refused for such a variable. Otherwise an unset shell variable would make the
+    command work on the default selection.
+    """
 
     @property
     def shown_default(self) -> str:
-        """What the docs say that holds when nothing is set."""
+        """The default as `--help` and the docs show it, or "required" for a required variable."""
         return "required" if self.required else self.shown or self.default or "none"
 
     def value(self, text: str, found: Found) -> object:
-        """What `text` stands for; "" is the default. Raises ValueError for a mistake.
+        """Parse `text` into the variable's value, or return the default if `text` is empty.
 
-        Raises KeyError if the default depends on a field that is a mistake itself.
+        Raises ValueError if the text is invalid, or if a required variable is not set. Raises
+        KeyError if the default refers to a field that is missing from `found` because it was
+        invalid.
         """
         if text:
             return self.parse(text)
@@ -54,14 +69,14 @@ class Variable:
 
 
 def setting(parse: Callable[[str], object], meaning: str, **more: Any) -> Any:  # noqa: ANN401 -- as dataclasses.field
-    """A field of Config: see Variable."""
+    """Declare a field of `Config` as a configuration variable. The arguments go to `Variable`."""
     variable = Variable(parse, meaning, **more)
     return field(metadata={"variable": variable}, repr=not variable.secret)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Config:
-    """The configuration of one operator, valid as a whole. No secret is in its repr."""
+    """The validated configuration of one operator. Its repr leaves out the admin password."""
 
     lldap_url: str = setting(
         values.url, "Base URL of lldap; a path below the host is allowed.", required=True
@@ -309,11 +324,17 @@ class Config:
     )
 
     def admin_password(self) -> str:
-        """The likeliest of `admin_passwords`."""
+        """Return the password of the operator's lldap account, without a trailing newline.
+
+        This is the first of the candidates that `admin_passwords` returns.
+        """
         return self.admin_passwords()[0]
 
     def admin_passwords(self) -> tuple[str, ...]:
-        """What to try at one login: the file is read anew, so a rotated Secret needs no restart.
+        """Return the passwords to try when the operator logs in to lldap, the likeliest first.
+
+        There can be two, because a trailing newline or space may or may not belong to the password.
+        The password file is read again on each call, so a rotated Secret needs no restart.
 
         Raises CredentialsError if the file cannot be read, or is empty.
         """
@@ -328,11 +349,14 @@ class Config:
 VARIABLES: Final[Mapping[str, Variable]] = {
     each.name: each.metadata["variable"] for each in fields(Config)
 }
-"""All variables by field, in the order in which people need them."""
+"""The definition of each variable by its field name in `Config`, in the order of the fields."""
 
 
 class CredentialsError(Exception):
-    """The password cannot be had now. Names the variable, never quotes the file's content."""
+    """The file with the operator's lldap password cannot be read, or holds no usable password.
+
+    The message names the variable, and does not quote the file's content.
+    """
 
 
 _ON_COMMAND_LINE: Final = (
@@ -342,7 +366,10 @@ _ON_COMMAND_LINE: Final = (
 
 
 class ConfigError(Exception):
-    """The configuration cannot be used. Names every mistake; quotes no secret. Exit code 2."""
+    """The configuration is invalid, so the command exits with code 2.
+
+    The message lists every mistake that was found, and quotes no secret.
+    """
 
     def __init__(self, mistakes: tuple[Mistake, ...]) -> None:
         self.mistakes = mistakes
@@ -351,22 +378,26 @@ class ConfigError(Exception):
 
 
 def mistaken(variable: str, why: str) -> ConfigError:
-    """The error of one variable that turned out to be of no use."""
+    """Return a ConfigError with a single mistake, which says `why` the variable is wrong."""
     return ConfigError((Mistake(variable, why),))
 
 
 def flag_of(name: str) -> str:
-    """The flag of a field."""
+    """Return the flag for a field of `Config`, such as `--lldap-url` for `lldap_url`."""
     return "--" + name.replace("_", "-")
 
 
 def add_flags(parser: argparse.ArgumentParser, only: Collection[str] = VARIABLES) -> None:
-    """Give `parser` a flag for each variable, or for some. Make it with allow_abbrev=False."""
+    """Add a flag to `parser` for each configuration variable in `only` (by default, for all).
+
+    The caller must create the parser with `allow_abbrev=False`.
+    """
     for name in only:
         variable = VARIABLES[name]
         default = variable.shown_default
         meaning = variable.meaning + ("" if "required" in default else f" Default: {default}.")
-        # The flag of a secret is taken only to be refused: argparse would quote an unknown one.
+        # A secret gets a hidden flag, which `_parse` then refuses. Without the flag, argparse would
+        # print the secret in its error about unrecognised arguments.
         shown = argparse.SUPPRESS if variable.secret else meaning.replace("%", "%%")
         parser.add_argument(flag_of(name), dest=name, type=str, metavar="VALUE", help=shown)
 
@@ -374,9 +405,12 @@ def add_flags(parser: argparse.ArgumentParser, only: Collection[str] = VARIABLES
 def load(
     environ: Mapping[str, str], flags: Mapping[str, str | None], detected: Mapping[str, str]
 ) -> Config:
-    """The configuration, from the environment and, by field, from flags and what was detected.
+    """Parse and validate the whole configuration, and check the files that it names.
 
-    Raises ConfigError with every mistake in it. Reads the files that are named.
+    A flag takes precedence over the environment, and the environment over the defaults in
+    `detected`. `flags` and `detected` are keyed by the field names of `Config`.
+
+    Raises ConfigError, which lists all mistakes.
     """
     found, mistakes = _parse(environ, flags, detected)
     mistakes += contradictions(found)
@@ -387,7 +421,7 @@ def load(
 
 
 def ignored_variables(environ: Mapping[str, str]) -> list[Mistake]:
-    """Names that are nearly one of ours and do not stop the start."""
+    """Return the misspelt environment variables that cause a warning but do not stop the start."""
     return [each for meant, each in _misspelt(environ) if not meant.refuses_near_names]
 
 
@@ -402,9 +436,10 @@ def load_some(
     flags: Mapping[str, str | None],
     detected: Mapping[str, str],
 ) -> Mapping[str, Any]:
-    """The values of some variables by field, for a command that needs no others.
+    """Parse the configuration for a command that needs only the variables in `only`.
 
-    Raises ConfigError with every mistake in them.
+    Return all valid values by field name. Raises ConfigError if a variable in `only` is invalid.
+    Mistakes in other variables, and contradictions between variables, are ignored.
     """
     found, mistakes = _parse(environ, flags, detected)
     in_them = tuple(mistake for mistake in mistakes if mistake.variable.lower() in only)
@@ -416,7 +451,10 @@ def load_some(
 def _parse(
     environ: Mapping[str, str], flags: Mapping[str, str | None], detected: Mapping[str, str]
 ) -> tuple[dict[str, Any], list[Mistake]]:
-    """The values by field, and the mistakes; a field with a mistake has no value."""
+    """Parse every variable, and return the values by field name and the list of mistakes.
+
+    An invalid variable is left out of the values.
+    """
     found: dict[str, Any] = {}
     mistakes = []
     for name, variable in VARIABLES.items():
@@ -435,7 +473,8 @@ def _parse(
             found[name] = variable.value(text or detected.get(name, ""), found)
         except ValueError as error:
             mistakes.append(Mistake(name.upper(), str(error)))
-        except KeyError:  # its default depends on a value that is a mistake: one report is enough
+        except KeyError:
+            # This variable's default refers to an invalid variable, which is already reported.
             continue
     return found, mistakes
 
@@ -446,9 +485,9 @@ _NAMESPACE_FILE: Final = Path("/var/run/secrets/kubernetes.io/serviceaccount/nam
 def detect(
     environ: Mapping[str, str], *, terminal: bool, namespace_file: Path = _NAMESPACE_FILE
 ) -> dict[str, str]:
-    """What the machine says where nobody else does, as texts by field.
+    """Return the defaults that depend on where the process runs, as text by field name.
 
-    `terminal`: whether the log goes to one.
+    `terminal` says whether the log is written to a terminal.
     """
     return {
         "pod_namespace": _content(namespace_file) or "default",
@@ -459,10 +498,10 @@ def detect(
 
 
 def require_own_namespace(environ: Mapping[str, str], flags: Mapping[str, str | None]) -> None:
-    """Raise ConfigError unless the namespace of the built-in groups is known.
+    """Raise ConfigError if the namespace of the LldapGroups for lldap's built-in groups is unknown.
 
-    In the operator's Pod it is. Elsewhere a command does not guess: who may write there may make
-    admins.
+    Inside a Pod, the default is the Pod's namespace. Elsewhere a command must not guess, because an
+    LldapMembership in that namespace can make any account an lldap admin.
     """
     name = "LLDAP_VIRTUAL_GROUP_NAMESPACE"
     in_a_pod = "KUBERNETES_SERVICE_HOST" in environ or environ.get("POD_NAMESPACE")

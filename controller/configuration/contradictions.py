@@ -1,4 +1,4 @@
-"""Mistakes that no variable shows by itself: two that contradict each other, a misspelt name."""
+"""Finds configuration variables that contradict each other, and misspelt variable names."""
 
 import difflib
 from collections.abc import Callable, Collection, Iterator, Mapping
@@ -8,21 +8,29 @@ from typing import Any, Final, NamedTuple
 from controller.configuration.values import Address, server_context
 
 LEASE_MARGIN: Final = 15
-"""A leader counts the last 1/LEASE_MARGIN of its lease as over: room for clocks that differ."""
+"""The leader treats its Lease as expired 1/LEASE_MARGIN of the lease duration early.
 
-RETRY_FACTOR: Final = 1.2  # client-go's: at least one more try before the renew deadline
+This leaves a margin for the clocks of two replicas that run at different speeds.
+"""
 
-# difflib's ratio: one letter wrong or left out in a name of ten or more. Less like ours is what
-# lldap reads itself, and what Kubernetes sets for a Service whose name begins with lldap.
+RETRY_FACTOR: Final = 1.2
+"""RENEW_SECONDS must be more than this multiple of RETRY_SECONDS, as in client-go.
+
+The leader then has time to retry a failed renewal of its Lease before the deadline.
+"""
+
+# An environment variable counts as misspelt if its name has at least this difflib similarity to a
+# known name. 0.9 catches one wrong or missing letter in a name of ten or more. A lower value would
+# also match lldap's own variables, and those that Kubernetes sets for a Service named lldap.
 _MISSPELT: Final = 0.9
 
 
 Found = Mapping[str, Any]
-"""The values so far, by field; one whose text was a mistake is missing."""
+"""The parsed configuration values by field name. A variable with an invalid value is missing."""
 
 
 class Mistake(NamedTuple):
-    """One thing to fix: which variable, what is wrong with it and what to write."""
+    """One error in the configuration: the variable's name, and a message on how to fix it."""
 
     variable: str
     message: str
@@ -32,7 +40,10 @@ class Mistake(NamedTuple):
 
 
 def contradictions(found: Found) -> Iterator[Mistake]:
-    """What does not go together among the values that are there."""
+    """Yield a mistake for each combination of configuration values that cannot work together.
+
+    A check is skipped if one of the fields that it needs is missing from `found`.
+    """
     settings: tuple[tuple[tuple[str, ...], Callable[..., Iterator[Mistake]]], ...] = (
         (("lldap_admin_password", "lldap_admin_password_file"), _one_password),
         (("lldap_cluster_id", "lldap_dead_clusters"), _alive_and_dead),
@@ -153,9 +164,10 @@ def _tokens_over_tls(certificate: Path | None, auth: bool) -> Iterator[Mistake]:
 def misspellings(
     environ: Mapping[str, str], known: Collection[str]
 ) -> Iterator[tuple[str, Mistake]]:
-    """Names that are nearly one of ours, each after that one.
+    """Find the `LLDAP_*` environment variables whose name is very close to a name in `known`.
 
-    `LLDAP_ADOPTON=Never`, not seen, would hand out rights.
+    Yield the intended name and a mistake for each. An unnoticed typo can be dangerous. With
+    `LLDAP_ADOPTON=Never`, for example, objects could still adopt existing accounts.
     """
     for name in environ:
         if name.startswith("LLDAP_") and name not in known and not name.endswith("_PORT"):

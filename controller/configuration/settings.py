@@ -1,4 +1,4 @@
-"""The part of the configuration by which the reconcilers decide."""
+"""Defines `Settings`, the part of the configuration that the reconcilers use."""
 
 from dataclasses import dataclass
 from typing import Self
@@ -11,17 +11,20 @@ from lldap.names import user_key
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Settings:
-    """One instance's rules. `namespaces` is None when all are watched."""
+    """The configuration values that the reconcilers of one operator instance use."""
 
     instance: str
     cluster: str
     own_user: str
+    """The normalised username of the operator's own account in lldap."""
     virtual_group_namespace: str
+    """The namespace of the LldapGroups for lldap's built-in groups, such as `lldap_admin`."""
     dead_clusters: frozenset[str] = frozenset()
     adoption: Adoption = Adoption.IF_UNPRIVILEGED
     allow_unmanaged_references: bool = False
     require_attribute_schema: bool = True
     namespaces: frozenset[str] | None = None
+    """The namespaces that the operator watches, or None if it watches all namespaces."""
     user_object_classes: tuple[str, ...] = ()
     group_object_classes: tuple[str, ...] = ()
     ldap_url: str | None = None
@@ -30,14 +33,18 @@ class Settings:
     recycle_bin_seconds: float = 0.0
     mass_deletion_threshold: int = 0
     mass_deletion_seconds: float | None = None
-    """Within so long deletions count together. None is the deletion delay."""
+    """The time window within which deletions count towards `mass_deletion_threshold`.
+
+    None means that the window is `deletion_delay_seconds`.
+    """
     recreate_deleted_accounts: bool = True
 
     @classmethod
     def of(cls, config: Config, cluster: str) -> Self:
-        """Return the rules of a configuration. The built-in groups' namespace is always watched.
+        """Build the settings from the configuration and the id of this cluster.
 
-        Raises ConfigError if the cluster, whose id is known by now, is among the dead ones.
+        The namespace of the LldapGroups for lldap's built-in groups is always watched, even if
+        WATCH_NAMESPACES leaves it out. Raises ConfigError if LLDAP_DEAD_CLUSTERS lists `cluster`.
         """
         found = {"lldap_cluster_id": cluster, "lldap_dead_clusters": config.lldap_dead_clusters}
         mistakes = tuple(contradictions(found))
@@ -66,24 +73,30 @@ class Settings:
         )
 
     def watches(self, namespace: str) -> bool:
-        """Tell whether the operator sees the objects of the namespace."""
+        """Return whether the operator watches the objects in `namespace`."""
         return self.namespaces is None or namespace in self.namespaces
 
     def is_responsible_for(self, cluster: str, instance: str) -> bool:
-        """Tell whether that is this operator, or its predecessor in a cluster that is gone."""
+        """Return whether `cluster` and `instance` identify this operator or a predecessor.
+
+        A predecessor has the same instance name, and ran in a cluster in LLDAP_DEAD_CLUSTERS.
+        """
         is_here = cluster == self.cluster or cluster in self.dead_clusters
         return is_here and instance == self.instance
 
     def grants_privileges(self, namespace: str) -> bool:
-        """Tell whether an LldapMembership in the namespace can make somebody an admin."""
+        """Return whether an LldapMembership in `namespace` can make an account an lldap admin."""
         return namespace == self.virtual_group_namespace
 
     def may_write_privileged(self, namespace: str) -> bool:
-        """Tell whether an object in the namespace may change a privileged account."""
+        """Return whether an object in `namespace` may change a privileged lldap account."""
         return self.adoption is Adoption.ALWAYS or self.grants_privileges(namespace)
 
     def may_adopt(self, namespace: str, *, privileged: bool) -> bool:
-        """Tell whether an object in the namespace may adopt an entry without an invitation."""
+        """Return whether LLDAP_ADOPTION lets an object in `namespace` adopt an account or group.
+
+        This applies to an account or group that has no owner, and no invitation for the object.
+        """
         if self.adoption is Adoption.IF_UNPRIVILEGED:
             return not privileged or self.grants_privileges(namespace)
         return self.adoption is Adoption.ALWAYS

@@ -1,8 +1,8 @@
-"""From the text of one variable to its value. Each parser raises ValueError for a mistake.
+"""Parses the text of configuration variables. Each parser raises ValueError for invalid text.
 
-Its message says what is wrong and what to write, without the name of the variable, which the
-caller knows. It quotes the text only where that cannot hold a secret: a path may be a password
-that somebody put into the wrong variable, a URL may hold one.
+The error message says what is wrong and what to write. The caller adds the name of the variable.
+Messages do not quote paths or URLs, because a URL may contain a password, and a "path" may be a
+password that was put into the wrong variable.
 """
 
 import codecs
@@ -32,9 +32,16 @@ _ADDRESS: Final = re.compile(
     r"(\[(?P<ip6>[0-9A-Fa-f:.]+)\]|(?P<host>[^\s:/\[\]]*)):(?P<port>[0-9]{1,5})"
 )
 
-MAX_CLUSTER: Final = 46  # what the mark's 450 characters leave when all its other parts are longest
-MIN_HASH_KEY: Final = 32  # bytes: as many as the SHA-256 that is keyed with it
-MAX_FILE_BYTES: Final = 8 * 2**20  # a Secret holds 1 MiB, a system's CA bundle less
+MAX_CLUSTER: Final = 46
+"""The maximum length of a cluster id.
+
+The id is part of the owner attribute in lldap, which must fit into 450 characters even if the
+instance, namespace and object name have their maximum lengths.
+"""
+MIN_HASH_KEY: Final = 32
+"""The minimum size in bytes of the key for hashes and signatures. It equals a SHA-256 digest."""
+MAX_FILE_BYTES: Final = 8 * 2**20
+"""The size limit for a file that a variable names. It is ample for a Secret or a CA bundle."""
 MAX_SECONDS: Final = 10**9
 MAX_LEASE_SECONDS: Final = 86_400
 MAX_WORKERS: Final = 1000
@@ -45,7 +52,7 @@ E = TypeVar("E", bound=StrEnum)
 
 
 class Adoption(StrEnum):
-    """What becomes of an account of lldap that nobody's object holds when an object names it."""
+    """Whether an object may adopt an existing lldap account or group that has no owner."""
 
     ALWAYS = "Always"
     IF_UNPRIVILEGED = "IfUnprivileged"
@@ -53,7 +60,7 @@ class Adoption(StrEnum):
 
 
 class LogLevel(StrEnum):
-    """From which level on the operator's own records are written."""
+    """The lowest level at which the operator's own log records are written."""
 
     DEBUG = "debug"
     INFO = "info"
@@ -62,14 +69,14 @@ class LogLevel(StrEnum):
 
 
 class LogFormat(StrEnum):
-    """Lines for people, or one JSON object a line for machines."""
+    """The format of the log: plain text for people, or one JSON object per line."""
 
     TEXT = "text"
     JSON = "json"
 
 
 class Address(NamedTuple):
-    """Where a server listens; an empty host is every interface, port 0 any free port."""
+    """A server's listen address. An empty host means all interfaces, and port 0 any free port."""
 
     host: str
     port: int
@@ -79,21 +86,22 @@ class Address(NamedTuple):
 
 
 def unwrapped(text: str) -> str:
-    """Without the blanks and quotes that env files and `echo` leave around a value."""
+    """Strip the whitespace and quotes that env files and `echo` leave around a value."""
     bare = text.strip()
     if len(bare) > 1 and bare[0] == bare[-1] and bare[0] in "\"'":
         bare = bare[1:-1].strip()
-    return bare or text  # blanks alone must not come to mean the default
+    # If nothing is left, keep the original text. An empty result would silently select the default.
+    return bare or text
 
 
 def url(text: str) -> str:
-    """An http or https base URL without a slash at its end."""
+    """Validate an http or https base URL, and return it without a trailing slash."""
     _check_url(text, ("http", "https"), "http://lldap.lldap.svc:17170")
     return text.rstrip("/")
 
 
 def ldap_url(text: str) -> str:
-    """Where lldap speaks LDAP: scheme, host and port."""
+    """Validate an ldap or ldaps URL, which may have only a scheme, a host and a port."""
     _check_url(text, ("ldap", "ldaps"), "ldap://lldap.lldap.svc:3890")
     if urlsplit(text).path.strip("/"):
         raise ValueError("has more than scheme, host and port. Write only these.")
@@ -101,13 +109,13 @@ def ldap_url(text: str) -> str:
 
 
 def _check_url(text: str, schemes: tuple[str, str], example: str) -> None:
-    # urlsplit drops tabs and line breaks without a word.
+    # Check for whitespace first, because urlsplit silently drops tabs and line breaks.
     if any(c.isspace() or not c.isprintable() for c in text):
         raise ValueError("has spaces or control characters. Write it without them.")
     try:
         parts = urlsplit(text)
         usable = parts.scheme in schemes and parts.hostname and parts.port != 0
-    except ValueError:  # its host or port cannot be read
+    except ValueError:  # The URL's host or port is malformed.
         usable = False
     if not usable:
         raise ValueError(
@@ -124,7 +132,7 @@ def _check_url(text: str, schemes: tuple[str, str], example: str) -> None:
 
 
 def password(text: str) -> str:
-    """A password as it is given."""
+    """Return the password unchanged. Raises ValueError if it is not valid UTF-8."""
     try:
         text.encode()
     except UnicodeEncodeError:
@@ -133,11 +141,12 @@ def password(text: str) -> str:
 
 
 def password_readings(text: str) -> tuple[str, ...]:
-    """The passwords that a text may mean, the likelier first.
+    """Return the one or two passwords that `text` may stand for, the likelier first.
 
-    `echo` and Windows add line ends and a byte order mark, and lldap drops the line ends of its
-    own setting. But an account whose password was set from the same bytes has them. Blanks
-    around a password count, unless lldap refuses them.
+    The first has no trailing newlines and no byte order mark. `echo` and Windows add those, and
+    lldap also drops trailing newlines from its own password setting. The second is the unchanged
+    text, because an account's password may have been set from exactly these bytes. If there was
+    nothing to drop, the second is the text without surrounding whitespace.
     """
     bare = text.removeprefix("\ufeff").rstrip("\r\n")
     other = text if text != bare else text.strip() or text
@@ -148,7 +157,7 @@ def password_readings(text: str) -> tuple[str, ...]:
 
 
 def file_with(read: Callable[[Path], object]) -> Callable[[str], Path]:
-    """A parser for the path of a file that `read` can read now."""
+    """Return a parser for a file path, which calls `read` to check that the file is usable."""
 
     def parse(text: str) -> Path:
         path = Path(text if os.path.lexists(text) else unwrapped(text))
@@ -159,7 +168,7 @@ def file_with(read: Callable[[Path], object]) -> Callable[[str], Path]:
 
 
 def read_file(path: Path) -> bytes:
-    """All that is in a file."""
+    """Return the content of a file. Raises ValueError if it is unreadable or too large."""
     try:
         with path.open("rb") as file:
             content = file.read(MAX_FILE_BYTES + 1)
@@ -177,12 +186,15 @@ def read_file(path: Path) -> bytes:
 
 
 def read_password(path: Path) -> str:
-    """The password in a file, without one line end at its end."""
+    """Return the password in a file, with one trailing newline removed."""
     return password_in(read_file(path))
 
 
 def password_in(content: bytes) -> str:
-    """The password in the content of a file."""
+    """Decode the content of a password file, and remove one trailing newline.
+
+    Raises ValueError if the content cannot be decoded or the password is empty.
+    """
     try:
         text = content.decode() if content.startswith(codecs.BOM_UTF8) else decoded(content)
     except UnicodeDecodeError:
@@ -195,10 +207,13 @@ def password_in(content: bytes) -> str:
 
 
 def exists(path: Path) -> bool:
-    """Like `Path.exists`, but raise OSError for a path without access, also on Python 3.14."""
+    """Return whether `path` exists. Raises OSError if access to the path is denied.
+
+    `Path.exists` is not used, because it returns False in that case from Python 3.14 on.
+    """
     try:
         path.stat()
-    except ValueError:  # No file has a NUL in its name.
+    except ValueError:  # The path contains a NUL character, so no such file can exist.
         return False
     except OSError as error:
         if error.errno in {errno.ENOENT, errno.ENOTDIR, errno.ELOOP}:
@@ -208,16 +223,19 @@ def exists(path: Path) -> bool:
 
 
 def decoded(content: bytes) -> str:
-    """Text in UTF-8, or in UTF-16 with its byte order mark, which Windows writes.
+    """Decode a file's content as UTF-8, or as UTF-16 if it begins with that byte order mark.
 
-    Raises UnicodeDecodeError.
+    Some Windows tools write UTF-16. Raises UnicodeDecodeError if the content is invalid.
     """
     is_wide = content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
     return content.decode("utf-16" if is_wide else "utf-8-sig")
 
 
 def read_hash_key(path: Path) -> bytes:
-    """The key in a file: every byte of it."""
+    """Return the key for password hashes and signatures from a file.
+
+    Every byte counts, including a trailing newline. Raises ValueError if the key is too short.
+    """
     key = read_file(path)
     if len(key) < MIN_HASH_KEY:
         raise ValueError(
@@ -239,13 +257,14 @@ def read_certificates(path: Path) -> None:
 
 
 def server_context(certificate: Path, key: Path) -> ssl.SSLContext:
-    """TLS 1.2 or newer for a server with that certificate.
+    """Create the TLS context (TLS 1.2 or newer) for a server with this certificate and key.
 
-    Raises OSError (of which ssl.SSLError is one) if the two cannot be read or do not belong
-    together; a key that needs a password counts as one that cannot be read.
+    Raises OSError, or its subclass ssl.SSLError, if a file cannot be read, if the key does not
+    match the certificate, or if the key needs a password.
     """
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    context.load_cert_chain(certificate, key, password="")  # else OpenSSL asks on the terminal
+    # Pass an empty password, or OpenSSL would prompt on the terminal for an encrypted key.
+    context.load_cert_chain(certificate, key, password="")
     return context
 
 
@@ -253,7 +272,7 @@ def server_context(certificate: Path, key: Path) -> ssl.SSLContext:
 
 
 def text_value(text: str) -> str:
-    """Any text on one line."""
+    """Return the text unchanged. Raises ValueError if it has a newline or unprintable character."""
     if not text.isprintable():
         raise ValueError("has control characters. Write it without them.")
     return text
@@ -290,12 +309,16 @@ object_class: Final = _name_of(
 
 
 def several(one: Callable[[str], str]) -> Callable[[str], tuple[str, ...]]:
-    """A parser for names with commas between them: each once, in their order."""
+    """Return a parser for a comma-separated list of names, each of which is parsed by `one`.
+
+    The parser drops duplicates and keeps the order.
+    """
 
     def parse(text: str) -> tuple[str, ...]:
         names = [part.strip() for part in text.split(",")]
         found = tuple(dict.fromkeys(one(name) for name in names if name))
-        if text and not found:  # "," must not come to mean all of them
+        # Refuse a text such as ",", because an empty list of namespaces would mean all namespaces.
+        if text and not found:
             raise ValueError(
                 f"{text!r} names none. Write names with commas between them, or leave it out."
             )
@@ -305,14 +328,17 @@ def several(one: Callable[[str], str]) -> Callable[[str], tuple[str, ...]]:
 
 
 def namespaces(text: str) -> tuple[str, ...]:
-    """Names with commas or blanks between them; none for `all` or `*`."""
+    """Parse a list of namespaces that are separated by commas or whitespace.
+
+    Return an empty tuple, which means all namespaces, for `all`, `*` and an empty text.
+    """
     if text.lower() in {"all", "*"}:
         return ()
     return several(namespace)(re.sub(r"\s", ",", text))
 
 
 def base_dn(text: str) -> str:
-    """The name above all entries of lldap."""
+    """Validate an LDAP base DN such as `dc=example,dc=com`, and drop the spaces around commas."""
     parts = [part.strip() for part in text.split(",")]
     if len(text) > MAX_LDAP_NAME or not all(
         p.isprintable() and _NAME_PART.fullmatch(p) for p in parts
@@ -327,14 +353,17 @@ def base_dn(text: str) -> str:
 
 
 def boolean(text: str) -> bool:
-    """The words true and false, and those that Go and YAML have for them."""
+    """Parse `true` or `false`, or a synonym such as `yes`, `off` or `1`, in any letter case."""
     if text.lower() not in _BOOLEANS:
         raise ValueError(f"{text!r} is neither true nor false. Write one of the two.")
     return _BOOLEANS[text.lower()]
 
 
 def choice(kind: type[E], **synonyms: E) -> Callable[[str], E]:
-    """A parser for the words of `kind`; letter case, dashes and underscores do not count."""
+    """Return a parser for the values of the enum `kind`, and for their `synonyms`.
+
+    The parser ignores letter case, dashes, underscores and spaces.
+    """
     choices = {word.lower(): word for word in kind} | synonyms
 
     def parse(text: str) -> E:
@@ -347,7 +376,7 @@ def choice(kind: type[E], **synonyms: E) -> Callable[[str], E]:
 
 
 def seconds(text: str) -> float:
-    """A number of seconds, or a time with units such as `1h30m`."""
+    """Parse a number of seconds, or a duration with units such as `1h30m`, into seconds."""
     if re.fullmatch(_NUMBER, text):
         return float(text)
     if not re.fullmatch(f"({_TIME_PART})+", text):
@@ -359,7 +388,7 @@ def seconds(text: str) -> float:
 
 
 def positive_seconds(text: str) -> float:
-    """Seconds, more than 0."""
+    """Parse a duration into seconds, and refuse 0."""
     value = seconds(text)
     if value <= 0:
         raise ValueError(f"{text!r} is not more than 0 seconds. Write a positive number.")
@@ -367,7 +396,7 @@ def positive_seconds(text: str) -> float:
 
 
 def lease_seconds(text: str) -> int:
-    """Whole seconds, as a Lease has them, up to a day."""
+    """Parse the duration of a Lease, which must be whole seconds from one second to one day."""
     value = seconds(text)
     if not value.is_integer() or not 1 <= value <= MAX_LEASE_SECONDS:
         raise ValueError(
@@ -377,7 +406,7 @@ def lease_seconds(text: str) -> int:
 
 
 def whole(smallest: int, largest: int) -> Callable[[str], int]:
-    """A parser for whole numbers between two bounds, these included."""
+    """Return a parser for integers from `smallest` to `largest`, inclusive."""
 
     def parse(text: str) -> int:
         if not _WHOLE.fullmatch(text) or not smallest <= int(text) <= largest:
@@ -390,7 +419,10 @@ def whole(smallest: int, largest: int) -> Callable[[str], int]:
 
 
 def address(text: str) -> Address | None:
-    """`host:port`; `:port` or `port` for every interface; `0` is None: do not listen."""
+    """Parse a listen address: `host:port`, or `:port` or `port` for all interfaces.
+
+    Return None for `0`, `off` and other words for false, which switch the server off.
+    """
     if _BOOLEANS.get(text.lower()) is False:
         return None
     match = _ADDRESS.fullmatch(f":{text}" if text.isdecimal() else text)
