@@ -1,4 +1,4 @@
-"""Tells whether a lock-out comes from an applied file, or only from a command."""
+"""Finds out whether an LldapUser was disabled by an applied manifest, or only by a command."""
 
 import datetime
 from typing import Final
@@ -20,30 +20,41 @@ CHANGE_CAUSE: Final = "kubernetes.io/change-cause"
 
 
 def applies_disabled(user: Resource) -> bool:
-    """Tell whether a manifest that was applied last has spec.disabled. It needs managedFields."""
+    """Return whether a tool's last applied manifest of the LldapUser has `spec.disabled`.
+
+    The LldapUser must have been read with its `metadata.managedFields`.
+    """
     return any(_has_applied_disabled(each, user) for each in find_appliers(user.raw))
 
 
 def _has_applied_disabled(applier: Applier, user: Resource) -> bool:
     if applier.method is Method.CLIENT_SIDE:
         return "disabled" in mapping_in(last_applied(user.raw), "spec")
-    # Helm 3 owns only the values that it changed. The annotation comes from the same edit.
+    # Helm 3 owns only the fields whose values it changed, so it does not own a spec.disabled that
+    # the `disable` command had already set. That command writes the change-cause annotation into
+    # the manifest together with spec.disabled, so the annotation shows that Helm applied both.
     if applier.method is Method.HELM_3 and cause_of(user.raw).startswith("disabled at "):
         return "disabled" in user.spec
     return "f:disabled" in mapping_in(fields_of(applier.entry or {}), "f:spec")
 
 
 def cause_of(body: Object) -> str:
-    """Return the annotation that `disable` and `enable` write into a file."""
+    """Return the object's `kubernetes.io/change-cause` annotation, or "" if it has none.
+
+    The commands `disable` and `enable` may write this annotation when they edit a manifest.
+    """
     return str(mapping_in(body["metadata"], "annotations").get(CHANGE_CAUSE, ""))
 
 
 def is_unapplied_lock_out(user: Resource, now: datetime.datetime) -> bool:
-    """Tell whether the account is disabled although no applied file says so."""
+    """Return whether the LldapUser is disabled although no applied manifest has `spec.disabled`."""
     return disabled_reason(user, now) is Reason.DISABLED and not applies_disabled(user)
 
 
 def how_to_settle(*usernames: str, instance: str) -> str:
-    """Name both ways to make the files agree with such lock-outs."""
+    """Return advice for users who are disabled in the cluster, but not in their manifests.
+
+    The advice names one command that keeps the lock-out, and one that ends it.
+    """
     keep, end = (folder_command(c, *usernames, instance=instance) for c in ("disable", "enable"))
     return f"To keep the lock-out, run {keep}, and apply or push the edit. To end it, run {end}"

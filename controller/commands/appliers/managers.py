@@ -1,4 +1,4 @@
-"""Reads from an object's metadata which tool applies it, and for which application."""
+"""Reads from an object's metadata which tool applies it: kubectl, Flux, Argo CD or Helm."""
 
 import enum
 import json
@@ -13,7 +13,8 @@ from controller.harness import Object
 
 FLUX: Final = "kustomize.toolkit.fluxcd.io"
 LAST_APPLIED: Final = "kubectl.kubernetes.io/last-applied-configuration"
-# Tools add these labels when they apply, so the files need not have them.
+# Flux, Argo CD, Helm and kubectl add these labels when they apply a manifest. An object in the
+# cluster can therefore have them although its manifest does not.
 TOOL_LABELS: Final = frozenset(
     {
         f"{FLUX}/name",
@@ -35,7 +36,7 @@ _TAKEN_OVER_BY_FLUX: Final = ("kubectl", "before-first-apply")
 
 
 class Method(enum.Enum):
-    """The ways in which tools turn a manifest into a change."""
+    """The way in which a tool merges a manifest into the object in the cluster."""
 
     SERVER_SIDE = enum.auto()
     FLUX = enum.auto()
@@ -45,25 +46,26 @@ class Method(enum.Enum):
 
 @dataclass(frozen=True, slots=True)
 class Applier:
-    """A tool that may apply an object. `entry` is its entry of managedFields, if it has one."""
+    """A tool that may apply an object's manifest, such as kubectl or Flux."""
 
     method: Method
     entry: Object | None = None
+    """The tool's entry in the object's `metadata.managedFields`, or None if it has no entry."""
 
     @property
     def manager(self) -> str:
-        """The name of its field manager, or an empty text."""
+        """The name of the tool's field manager, or "" if the tool has no entry in managedFields."""
         return self.entry["manager"] if self.entry else ""
 
 
 def field_managers(live: Object) -> list[Object]:
-    """Return the entries of managedFields, without those of the status."""
+    """Return the object's managedFields entries, except those for subresources such as status."""
     entries = live["metadata"].get("managedFields") or ()
     return [entry for entry in entries if not entry.get("subresource")]
 
 
 def fields_of(entry: Object) -> Object:
-    """Return the fields that a manager owns, in the form of fieldsV1."""
+    """Return the fields that a managedFields entry owns, in the `fieldsV1` format."""
     return mapping_in(entry, "fieldsV1")
 
 
@@ -77,19 +79,29 @@ def last_applied(live: Object) -> Object:
 
 
 def setting_of(obj: Object, key: str) -> str:
-    """Return an annotation or label in lower case; Flux takes its settings from either."""
+    """Return the value of the annotation or label `key` in lower case, or "" if neither is set.
+
+    Flux reads its per-object settings from both annotations and labels.
+    """
     metadata = obj["metadata"]
     found = mapping_in(metadata, "annotations").get(key) or mapping_in(metadata, "labels").get(key)
     return str(found or "").lower()
 
 
 def is_taken_over_by_flux(entry: Object) -> bool:
-    """Return whether Flux makes a manager's fields its own, and so removes them."""
+    """Return whether Flux takes over the fields of this managedFields entry when it applies.
+
+    Flux does that with fields that were set with kubectl. It then removes the fields that its
+    manifest does not have.
+    """
     return str(entry["manager"]).startswith(_TAKEN_OVER_BY_FLUX)
 
 
 def find_appliers(live: Object) -> list[Applier]:
-    """Return the tools that have applied the object; `kubectl create` and `patch` are none."""
+    """Return the tools that have applied a manifest to the object.
+
+    `kubectl create`, `kubectl patch` and the operator's own field manager do not count.
+    """
     entries = [each for each in field_managers(live) if each["manager"] != FIELD_MANAGER]
     if any(each["manager"] == _FLUX_MANAGER for each in entries):
         entries = [each for each in entries if not is_taken_over_by_flux(each)]
@@ -108,7 +120,11 @@ def _method_of(entry: Object) -> Method | None:
 
 
 def likeliest_appliers(live: Object, manifest: Object) -> list[Applier]:
-    """Return the appliers that have written most of the manifest's spec; all ways, if none has."""
+    """Return the tools that are most likely to apply `manifest` to the object `live`.
+
+    If several tools have applied the object, return the tools that have written the largest part of
+    the manifest's spec. If no tool has, return one candidate for each method except Helm 3.
+    """
     appliers = find_appliers(live)
     if len(appliers) < 2:
         return appliers or [Applier(m) for m in Method if m is not Method.HELM_3]
@@ -134,17 +150,23 @@ def _leaves(spec: Object) -> Iterator[tuple[str, str | None]]:
 
 
 def entry_key(entry: object) -> str:
-    """Return what identifies an entry of a list: its name, or else its value."""
+    """Return the key that identifies a list item: the `name` of a mapping, or the item itself."""
     return str(entry.get("name") if isinstance(entry, dict) else entry)
 
 
 def owned_entries(owned: Object) -> set[str]:
-    """Return the keys of the entries of a list that fieldsV1 names."""
+    """Return the keys of the list items that a field manager owns.
+
+    `owned` is the part of `fieldsV1` for one list. It names each item as `k:<JSON>` or `v:<JSON>`.
+    """
     return {entry_key(json.loads(key[2:])) for key in owned if key != "."}
 
 
 def application_of(live: Object) -> str:
-    """Name the Flux Kustomization, Argo CD Application or Helm release that an object is from."""
+    """Name the Flux Kustomization, Argo CD Application or Helm release that applies the object.
+
+    Return "" if the metadata shows none of them.
+    """
     labels, notes = (mapping_in(live["metadata"], name) for name in ("labels", "annotations"))
     if name := labels.get(f"{FLUX}/name"):
         return f"Flux Kustomization {labels.get(f'{FLUX}/namespace')}/{name}"
@@ -159,13 +181,13 @@ def application_of(live: Object) -> str:
 
 
 def is_left_alone_by_flux(obj: Object) -> bool:
-    """Return whether an object tells Flux neither to apply nor to prune it."""
+    """Return whether an annotation or label makes Flux neither apply nor prune the object."""
     settings = setting_of(obj, f"{FLUX}/reconcile"), setting_of(obj, f"{FLUX}/ssa")
     return settings[0] == "disabled" or settings[1] == "ignore"
 
 
 def is_protected_from_pruning(live: Object) -> bool:
-    """Return whether an object tells the tool that applies it not to prune it."""
+    """Return whether the object's metadata forbids its tool (Flux, Argo CD or Helm) to prune it."""
     tool = application_of(live).partition(" ")[0]
     annotations = mapping_in(live["metadata"], "annotations")
     if tool == "Flux":

@@ -1,4 +1,4 @@
-"""Label selectors, as `kubectl --selector` takes them."""
+"""Parses and evaluates label selectors in the syntax of `kubectl --selector`."""
 
 import argparse
 import re
@@ -22,10 +22,11 @@ _NEGATING: Final = {"!", "!=", "notin"}
 
 @dataclass(frozen=True, slots=True)
 class Requirement:
-    """One part of a selector. Without `values` it only asks whether the label exists."""
+    """One condition of a label selector, such as `app=wiki` or `!tier`."""
 
     key: str
     values: frozenset[str] | None
+    """The values to compare the label with. None means that only its existence is tested."""
     is_negated: bool
 
     def matches(self, labels: Mapping[str, str]) -> bool:
@@ -36,12 +37,16 @@ class Requirement:
 
 @dataclass(frozen=True, slots=True)
 class Selector:
-    """Selects the objects that meet all requirements."""
+    """A label selector. It matches the objects that meet all of its requirements."""
 
     requirements: tuple[Requirement, ...]
 
     def matches(self, labels: Mapping[str, str], added_later: Collection[str] = ()) -> bool:
-        """Return whether the labels match. A missing label that is `added_later` matches."""
+        """Return whether `labels` meet all requirements of the selector.
+
+        `added_later` names labels that a tool may set when it applies the manifest. Their values
+        are not known yet, so a requirement on such a label counts as met if the label is missing.
+        """
         return all(
             each.matches(labels) or (each.key in added_later and each.key not in labels)
             for each in self.requirements
@@ -49,7 +54,10 @@ class Selector:
 
 
 def parse_selector(text: str) -> Selector:
-    """Parse the value of --selector. Unlike kubectl, refuse an empty one, which selects all."""
+    """Parse the value of --selector.
+
+    Unlike kubectl, refuse an empty selector, because it would select all objects.
+    """
     return Selector(tuple(_parse_requirement(part.strip()) for part in _COMMA.split(text)))
 
 

@@ -20,7 +20,11 @@ from lldap.names import email_key, user_key
 def find_former_holders(
     accounts: Iterable[User], users: Iterable[Resource], now: datetime.datetime
 ) -> dict[str, set[str]]:
-    """Return by address the usernames of the accounts that are disabled or in the recycle bin."""
+    """Map the e-mail addresses of disabled or deleted people to their usernames.
+
+    This covers the former addresses of accounts that are locked out or in the recycle bin, and
+    `spec.email` of LldapUsers that are disabled or expired.
+    """
     found = defaultdict(set)
     for account in accounts:
         if (state := recycle_state(account)) or has_disabled_address(account):
@@ -44,7 +48,7 @@ def describe_used_address(new: Resource, holder: str) -> str:
 
 
 def describe_reuse(username: str, former: str) -> str:
-    """Say what may happen to the account that gets a leaver's address, and what to do."""
+    """Return the warning that the account `username` gets the address that `former` once had."""
     return (
         f"the address of {username} belonged to {former}, so an application may log {username} in "
         f"as {former}. Unless they are one person, first clear the address in each application"

@@ -1,4 +1,7 @@
-"""What the API server refuses of one object."""
+"""Checks manifests offline for mistakes that the API server would refuse.
+
+It also warns about fields, labels and annotations that the operator would ignore.
+"""
 
 import re
 from collections import defaultdict
@@ -18,7 +21,8 @@ from controller.commands.reading.findings import FileObject, Findings, nearest
 from controller.commands.reading.loading import KINDS_BY_NAME, Loaded
 from controller.configuration import values
 
-MAX_STORED_BYTES: Final = 1536 * 2**10  # etcd's default
+# This is etcd's default limit for the size of a request, and therefore of a stored object.
+MAX_STORED_BYTES: Final = 1536 * 2**10
 MAX_ANNOTATION_BYTES: Final = 256 * 2**10
 
 _TOP: Final = ("apiVersion", "kind", "metadata", "spec", "status")
@@ -32,18 +36,23 @@ _METADATA: Final = {
 _TYPES: Final = {str: "text: put it in quotes", int: "a number", dict: "an object", list: "a list"}
 _WORD: Final = re.compile(r"[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?")
 _WORD_RULE: Final = "at most 63 letters, digits, -, _ and ., with a letter or digit at both ends"
-# What people look for where another tool has it.
+# Users may expect these fields from other tools, but the CRDs do not have them. Each value is the
+# advice that is shown for the unknown field.
 _ELSEWHERE: Final = {
     "spec.password": "put the password into a Secret, and name that in passwordSecretRef",
     "spec.members": "name the group in spec.groups of each user",
 }
 
 Problems = Iterator[tuple[str, str]]
-"""The path of a field, and what to write there."""
+"""The mistakes in a manifest, as pairs of a field's path and a message for the user."""
 
 
 def check_objects(loaded: Loaded, findings: Findings) -> list[FileObject]:
-    """Check each object by itself, and return all but those that would replace another."""
+    """Check each loaded manifest on its own, and add its mistakes and warnings to `findings`.
+
+    Return the objects without duplicates. A duplicate has the kind, namespace and name of an
+    earlier object, and would replace that object when applied.
+    """
     seen: dict[str, list[FileObject]] = defaultdict(list)
     distinct = []
     for each in loaded.objects:
@@ -73,7 +82,9 @@ def _warn_of_ignored_fields(user: FileObject, loaded: Loaded, findings: Findings
     name = mapping_in(user.resource.spec, "passwordSecretRef").get("name")
     secret = loaded.secrets.get(f"{user.resource.namespace}/{name}")
     if secret and not (secret.body.get("data") or secret.body.get("stringData")):
-        ignored.pop("spec.passwordSecretRef", None)  # `export --secrets` prepares it for later.
+        # Do not warn about a reference to an empty Secret, because `export --secrets` writes such
+        # Secrets for the user to fill in later.
+        ignored.pop("spec.passwordSecretRef", None)
     for path, message in ignored.items():
         findings.warning(user, path, message)
 
@@ -90,7 +101,11 @@ def _problems(found: FileObject) -> Problems:
 
 
 def _report_unknown_fields(found: FileObject, findings: Findings) -> set[str]:
-    """Report unknown fields, which no tool mends, and return the paths that were meant."""
+    """Report the manifest's unknown fields, and return the paths that the author probably meant.
+
+    An unknown field is reported even if a tool fills in its value later, because its name stays
+    wrong. The caller uses the returned paths to avoid reporting a misspelt field as missing too.
+    """
     body, kind = found.body, KINDS_BY_NAME[found.resource.kind]
     unknown = [
         *_unknown_keys(body, _TOP, ""),
@@ -114,7 +129,10 @@ def _report_unknown_fields(found: FileObject, findings: Findings) -> set[str]:
 
 
 def _with_same_ending(name: str, known: Collection[str]) -> str | None:
-    """Return the only field that differs from `name` by leading words: attributeType for type."""
+    """Return the known field that differs from `name` only by leading words.
+
+    For example, return `attributeType` for `type`. Return None unless exactly one field matches.
+    """
 
     def ends_in(longer: str, word: str) -> bool:
         return bool(word) and longer.endswith(word[0].upper() + word[1:])
@@ -184,7 +202,10 @@ def _refusal(parse: Callable[[str], str], text: str) -> str | None:
 
 
 def _warn_of_misspelt_keys(found: FileObject, findings: Findings) -> None:
-    """Warn of a key such as `…/dryrun`, with which the operator would act for real."""
+    """Warn about labels and annotations that have the operator's prefix, but that it ignores.
+
+    For example, with a misspelt dry-run annotation the operator would really change lldap.
+    """
     for part, word in (("labels", "Label"), ("annotations", "Annotation")):
         for key in found.resource.metadata.get(part, ()):
             if key.startswith(f"{GROUP}/") and not METADATA.get(key, "").startswith(word):

@@ -1,4 +1,8 @@
-"""Finds and describes the users and groups of lldap that have an owner or an invitation."""
+"""Finds lldap accounts and groups by their owner attribute, and describes them in messages.
+
+The owner attribute (`kubernetes-owner`) either names the object that owns the account or group, or
+holds an invitation, which lets one named object adopt it.
+"""
 
 from collections.abc import Collection, Iterator
 
@@ -12,7 +16,10 @@ from lldap import Directory, Group, GroupWithMembers, User
 def owned_entries(
     directory: Directory, instance: str, clusters: Collection[str]
 ) -> Iterator[tuple[User | Group, OwnerAttribute]]:
-    """Yield the users and groups that have marks of one instance of these clusters."""
+    """Yield the accounts and groups that are owned by `instance` in one of `clusters`.
+
+    Each is paired with its parsed owner attribute.
+    """
     targets: list[User | Group] = [*directory.users, *directory.groups]
     for target in targets:
         owner_attr = parse_owner(target.attributes)
@@ -25,7 +32,10 @@ def owned_entries(
 
 
 def invited(directory: Directory, instance: str) -> Iterator[tuple[User | Group, Invitation]]:
-    """Yield the users and groups that have an invitation for an object of the instance."""
+    """Yield the accounts and groups that an object of `instance` is invited to adopt.
+
+    Each is paired with the invitation from its owner attribute.
+    """
     targets: list[User | Group] = [*directory.users, *directory.groups]
     for target in targets:
         owner_attr = parse_owner(target.attributes)
@@ -34,18 +44,25 @@ def invited(directory: Directory, instance: str) -> Iterator[tuple[User | Group,
 
 
 def describe_coming_loss(entry: User | Group, state: RecycleState) -> str:
-    """Say what the end of an entry's delay in the recycle bin destroys, and when."""
+    """Describe what an account or group in the recycle bin is about to lose, and when.
+
+    When the deletion delay ends, an account loses its password and a group loses its members. If
+    the deletion is held, that happens when an admin confirms it.
+    """
     members = len(entry.members) if isinstance(entry, GroupWithMembers) else 0
     when = "when you confirm" if state.held else f"at {format_time(state.lock_out_at)}"
     return describe_loss(entry, members, when)
 
 
 def how_to_restore(state: RecycleState) -> str:
-    """Say how an entry leaves the recycle bin, also if its file is lost."""
+    """Return advice on how to restore an account or group from the recycle bin.
+
+    The advice includes the `adopt` command, which writes the manifest again if its file is lost.
+    """
     adopt = folder_command("adopt", state.name, instance=state.owner_attr.instance)
     return f"To restore it, apply its file, or the one that {adopt} writes"
 
 
 def label_of(target: User | Group) -> str:
-    """Name the user or group for a message."""
+    """Return "user NAME" or "group NAME", for use in a message."""
     return f"user {target.id}" if isinstance(target, User) else f"group {target.display_name}"

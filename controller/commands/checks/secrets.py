@@ -1,4 +1,4 @@
-"""Checks the passwords of the Secrets that the inputs hold in plain text."""
+"""Checks the passwords in the unencrypted Secret manifests that `validate` and `plan` read."""
 
 import base64
 from typing import Final
@@ -18,7 +18,11 @@ _SOURCE_PATHS: Final = ("spec.passwordSecretRef.name", "spec.passwordSecretRef.k
 
 
 def secret_value(secret: FileObject, key: str) -> bytes | None:
-    """Return what the API server would store. Raises ValueError, which quotes nothing."""
+    """Return the bytes that the API server would store under `key`, or None if the key is missing.
+
+    A variable or placeholder is returned as it is written. Raises ValueError if the value is not a
+    string or not valid base64. The error does not quote the value.
+    """
     is_plain = key in mapping_in(secret.body, "stringData")
     text = mapping_in(secret.body, "stringData" if is_plain else "data").get(key)
     if text is None:
@@ -34,7 +38,10 @@ def secret_value(secret: FileObject, key: str) -> bytes | None:
 
 
 def why_filled_in_later(secret: FileObject, key: str) -> str | None:
-    """Say why the value that a tool will store is not the one in the file, if that is evident."""
+    """Return why the Secret's value in the cluster will differ from the value in its manifest.
+
+    That is the case if the value is encrypted or has a Flux variable. Otherwise return None.
+    """
     written = (mapping_in(secret.body, "data") | mapping_in(secret.body, "stringData")).get(key)
     if variables_in(written) and is_substituted(secret.body):
         return "the Secret has a variable"
@@ -42,7 +49,10 @@ def why_filled_in_later(secret: FileObject, key: str) -> str | None:
 
 
 def password_source(user: Resource) -> tuple[str, str] | None:
-    """Return `namespace/name` and key of the Secret from which the operator reads a password."""
+    """Return the `namespace/name` and the key of the Secret that holds the LldapUser's password.
+
+    Return None if the LldapUser names no Secret, or if its password policy does not read one.
+    """
     reference, policy = mapping_in(user.spec, "passwordSecretRef"), user.spec.get("passwordPolicy")
     if not reference.get("name") or policy not in _READ_POLICIES:
         return None
@@ -50,7 +60,10 @@ def password_source(user: Resource) -> tuple[str, str] | None:
 
 
 def check_secrets(loaded: Loaded, findings: Findings) -> None:
-    """Check each user's password. A missing Secret is no mistake: most are kept elsewhere."""
+    """Check the password of each LldapUser whose Secret is among the loaded manifests.
+
+    A missing Secret is not reported, because Secrets are usually kept apart from other manifests.
+    """
     for user in loaded.objects:
         name, key = password_source(user.resource) or ("", "")
         if name in loaded.secrets and user.knows(*_SOURCE_PATHS):

@@ -1,4 +1,7 @@
-"""Finds accounts with one `uidnumber` and groups with one `gidnumber`, which lldap allows."""
+"""Finds accounts that share a `uidnumber`, and groups that share a `gidnumber`.
+
+lldap allows such duplicates, but Linux then gives the accounts or groups the same access to files.
+"""
 
 import re
 from collections import defaultdict
@@ -12,7 +15,8 @@ from controller.ownership.entries import Entry, kind_of, name_of
 from controller.ownership.recyclestate import recycle_state
 from lldap import User
 
-# A user's gidnumber names the primary group, which people share.
+# The attribute that must be unique for each kind. A user's gidnumber is not checked, because it
+# names the user's primary group, which several users may share.
 ID_ATTRIBUTES: Final = {LLDAP_USER.kind: "uidnumber", LLDAP_GROUP.kind: "gidnumber"}
 ADVICE: Final = "give each its own number, or Linux gives them the same access to files"
 
@@ -21,7 +25,11 @@ _T = TypeVar("_T")
 
 
 def find_shared_ids(holders: Iterable[tuple[_T, Sequence[object]]]) -> dict[int, list[_T]]:
-    """Return each number that several holders have. Other texts, such as variables, are skipped."""
+    """Map each Unix id that is used more than once to the accounts or groups that use it.
+
+    `holders` pairs each account or group with the values of its id attribute. Values that are not
+    numbers, such as Flux variables, are skipped.
+    """
     found: dict[int, list[_T]] = defaultdict(list)
     for holder, values in holders:
         for number in {int(text) for text in map(str, values) if _NUMBER.fullmatch(text)}:
@@ -30,7 +38,11 @@ def find_shared_ids(holders: Iterable[tuple[_T, Sequence[object]]]) -> dict[int,
 
 
 def describe_shared_ids(entries: Sequence[Entry]) -> Iterator[str]:
-    """Name those who share a number. Disabled and deleted ones count, since their files stay."""
+    """Yield one message for each Unix id that several accounts or several groups share.
+
+    Disabled accounts and entries in the recycle bin count too, because files on Linux hosts may
+    still belong to their ids.
+    """
     for kind, name in ID_ATTRIBUTES.items():
         holders = ((e, e.attributes.get(name, ())) for e in entries if kind_of(e).kind == kind)
         for sharing in find_shared_ids(holders).values():

@@ -1,1 +1,7 @@
-"""The flags of the commands. Each Tab loads this package, so it imports nothing slow."""
+"""Defines the flags and arguments of the commands, apart from the code that runs them.
+
+Shell completion loads this package each time the user presses Tab, so its modules must not import
+anything slow. Each `add_*` function adds arguments to an argparse parser, and
+`controller/commands/table.py` says which command uses which function. `values.py` parses the values
+of flags.
+"""

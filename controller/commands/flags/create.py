@@ -1,4 +1,4 @@
-"""The flags of `create`."""
+"""Defines the flags of the `create` command."""
 
 import argparse
 

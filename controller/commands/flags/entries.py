@@ -1,4 +1,4 @@
-"""The flags of the commands that list, release or delete entries of lldap."""
+"""Defines the flags of the commands `access`, `release`, `purge`, `doctor` and `deletions`."""
 
 import argparse
 
@@ -6,7 +6,7 @@ from controller.commands.flags import values
 
 
 def add_access(parser: argparse.ArgumentParser) -> None:
-    """Add the arguments for `run_access`."""
+    """Add the flags of the `access` command."""
     parser.add_argument("--user", metavar="NAME", help="List the groups of this user of lldap.")
     parser.add_argument("--group", metavar="NAME", help="List the members of this group of lldap.")
     parser.add_argument(

@@ -1,4 +1,4 @@
-"""The flags of `validate` and `plan`."""
+"""Defines the flags of the commands `validate` and `plan`."""
 
 import argparse
 
@@ -6,7 +6,7 @@ from controller.commands.flags import values
 
 
 def add_validate(parser: argparse.ArgumentParser) -> None:
-    """Add the arguments for `run_validate`."""
+    """Add the arguments of the `validate` command."""
     _add_inputs(parser)
     parser.add_argument(
         "--allow-external",
@@ -16,7 +16,7 @@ def add_validate(parser: argparse.ArgumentParser) -> None:
 
 
 def add_plan(parser: argparse.ArgumentParser) -> None:
-    """Add the arguments for `run_plan`."""
+    """Add the arguments of the `plan` command."""
     _add_inputs(parser, assumed="that of the context")
     parser.set_defaults(context_namespace=None)
     parser.add_argument(
@@ -42,7 +42,10 @@ def add_plan(parser: argparse.ArgumentParser) -> None:
 
 
 def _add_inputs(parser: argparse.ArgumentParser, assumed: str = "default") -> None:
-    """Add the arguments that `Inputs.of` reads."""
+    """Add the arguments that say which manifests to read. `Inputs.of` evaluates them.
+
+    `assumed` describes the default of --namespace in the help text.
+    """
     parser.add_argument(
         "paths",
         nargs="*",
@@ -59,7 +62,8 @@ def _add_inputs(parser: argparse.ArgumentParser, assumed: str = "default") -> No
         metavar="PATH",
         help="The same as PATH. May be repeated.",
     )
-    # Folders are always read with their subfolders. People copy -R from kubectl apply.
+    # -R has no effect, because subfolders are always read. It is accepted so that arguments copied
+    # from `kubectl apply` work.
     parser.add_argument("-R", "--recursive", action="store_true", help=argparse.SUPPRESS)
     parser.add_argument(
         "-k",
@@ -90,7 +94,10 @@ def _add_inputs(parser: argparse.ArgumentParser, assumed: str = "default") -> No
 
 
 def _not_empty(text: str) -> str:
-    """Refuse an empty value: an unset shell variable would otherwise mean the current folder."""
+    """Refuse an empty argument, such as an unset shell variable gives.
+
+    An empty path would otherwise mean the current folder.
+    """
     if not text.strip():
         raise argparse.ArgumentTypeError("must not be empty")
     return text

@@ -1,4 +1,4 @@
-"""The flags of `adopt`, `export` and `import-bootstrap`."""
+"""Defines the flags of the commands `adopt`, `export` and `import-bootstrap`."""
 
 import argparse
 
@@ -6,7 +6,10 @@ from controller.commands.flags import values
 
 
 def add_adopt(parser: argparse.ArgumentParser) -> None:
-    """Add the arguments of `adopt`, and the flags of `export` that it implies."""
+    """Add the arguments of the `adopt` command.
+
+    `adopt` shares its code with `export`, so the flags that only `export` has get fixed values.
+    """
     parser.add_argument(
         "names", nargs="*", metavar="NAME", help="Usernames or groups in lldap. Default: all."
     )

@@ -1,4 +1,4 @@
-"""The flags of the commands for one account."""
+"""Defines the flags of the commands that act on people's accounts, such as `disable`."""
 
 import argparse
 
@@ -43,7 +43,7 @@ def _add_search(parser: argparse.ArgumentParser) -> None:
 
 
 def add_confirmed(parser: argparse.ArgumentParser) -> None:
-    """Add the arguments of such a command that asks first."""
+    """Add the arguments of a command that acts on one account and first asks for confirmation."""
     add_account(parser)
     _add_yes(parser)
 

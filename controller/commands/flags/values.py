@@ -1,4 +1,7 @@
-"""Parses the values of flags. Each function imports what it needs only when it gets a value."""
+"""Parses the values of command-line flags, as `type=` functions for argparse.
+
+The functions import their dependencies only when they are called, to keep shell completion fast.
+"""
 
 # ruff: noqa: PLC0415
 
@@ -11,19 +14,26 @@ if TYPE_CHECKING:
     from controller.api import Kind
     from controller.commands.appliers.selector import Selector
 
-# In kubectl, `plan` and `access`, --output names a format.
+# Users may pass these words to --output by mistake, because that flag selects a format in kubectl
+# and in the commands `plan` and `access`. `folder` refuses them unless such a folder exists.
 _FORMATS = frozenset({"-", "yaml", "yml", "json", "text", "csv", "markdown", "wide", "name"})
 
 
 def not_empty(text: str) -> str:
-    """Refuse what an unset shell variable gives, which could otherwise mean "everything"."""
+    """Refuse an empty value, such as an unset shell variable gives.
+
+    A command could otherwise take the empty value to mean "everything".
+    """
     if not text.strip():
         raise argparse.ArgumentTypeError("is empty. Give it a value")
     return text
 
 
 def namespace(text: str) -> str:
-    """Refuse all but a name, because the API server reads an empty one as all namespaces."""
+    """Parse the name of a namespace.
+
+    An empty name is refused too, because the API server would take it to mean all namespaces.
+    """
     from controller.configuration import values
 
     try:
@@ -50,7 +60,7 @@ def path(text: str) -> "Path":
 
 
 def folder(text: str) -> "Path":
-    """Parse --output: a folder, or a file that is to be edited."""
+    """Parse the value of --output, which is a folder or an existing manifest file to edit."""
     from controller.commands.reading.files import is_absent
 
     found = path(not_empty(text))
