@@ -218,8 +218,9 @@ class Config:
     )
     lldap_mass_deletion_threshold: int = setting(
         values.whole(0, values.MAX_DELETIONS),
-        "If so many LldapUsers, or so many LldapGroups, are deleted within one deletion delay, "
-        "the delay lasts until you confirm. So it does for the last admin. 0 is never.",
+        "If this many LldapUsers, or this many LldapGroups, are deleted within one deletion delay, "
+        "the deletions are held until you confirm them. Deleting the last admin is held too. "
+        "0 switches this off.",
         default="0",
         refuses_near_names=False,
     )
@@ -360,8 +361,8 @@ class CredentialsError(Exception):
 
 
 _ON_COMMAND_LINE: Final = (
-    "is a flag here, and everybody on the host can read a command line. Write it into a file and "
-    "the file's path into {}_FILE."
+    "was given as a flag, but everybody on the host can read a command line. Write it into a file "
+    "and the file's path into {}_FILE."
 )
 
 

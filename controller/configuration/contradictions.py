@@ -93,7 +93,7 @@ def _guard_with_bin(threshold: int, delay: float, period: float) -> Iterator[Mis
     if threshold and not (delay and period):
         yield Mistake(
             "LLDAP_MASS_DELETION_THRESHOLD",
-            "holds nothing without LLDAP_DELETION_DELAY_SECONDS and LLDAP_RECYCLE_BIN_SECONDS. "
+            "has no effect without LLDAP_DELETION_DELAY_SECONDS and LLDAP_RECYCLE_BIN_SECONDS. "
             "Set both, such as to 5m and 7d, or write 0.",
         )
 
@@ -172,4 +172,5 @@ def misspellings(
     for name in environ:
         if name.startswith("LLDAP_") and name not in known and not name.endswith("_PORT"):
             for meant in difflib.get_close_matches(name, known, n=1, cutoff=_MISSPELT):
-                yield meant, Mistake(name, f"is no variable here. Write {meant}, or leave it out.")
+                why = f"is not a known variable. Write {meant}, or leave it out."
+                yield meant, Mistake(name, why)

@@ -39,8 +39,8 @@ class EventReason(enum.StrEnum):
     CHANGE_UNDONE = (
         "ChangeUndone",
         (
-            "The operator gave a group back, set an e-mail address back, locked an account again, "
-            "or created a deleted attribute again."
+            "The operator undid a change in lldap: it restored a membership or an e-mail address, "
+            "locked an account out again, or created a deleted attribute again."
         ),
         "Warning",
     )
@@ -129,7 +129,7 @@ class EventReason(enum.StrEnum):
     )
     SESSIONS_REMAIN = (
         "SessionsRemain",
-        ("The sessions of an account could not be ended, and keep their rights for up to a day."),
+        "The sessions of an account could not be ended, and keep their privileges for up to a day.",
         "Warning",
     )
     SECRET_DELETED = "SecretDeleted", "A generated Secret was deleted: it is no longer in use."

@@ -211,7 +211,7 @@ def _warn_of_misspelt_keys(found: FileObject, findings: Findings) -> None:
             if key.startswith(f"{GROUP}/") and not METADATA.get(key, "").startswith(word):
                 meant = nearest(key, METADATA)
                 advice = (
-                    f"it does not belong into {part}" if meant in {key, None} else f"write {meant}"
+                    f"it does not belong in {part}" if meant in {key, None} else f"write {meant}"
                 )
                 findings.warning(
                     found, f"metadata.{part}.{key}", f"the operator ignores it: {advice}"

@@ -33,7 +33,7 @@ def add_create(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--output", type=values.folder, metavar="DIR", help="Write DIR/NAMESPACE/KIND/NAME.yaml."
     )
-    parser.add_argument("-o", dest="format", choices=("yaml", "json"), help="Print it so.")
+    parser.add_argument("-o", dest="format", choices=("yaml", "json"), help="Print in this format.")
     parser.add_argument(
         "--dry-run",
         nargs="?",
@@ -41,5 +41,5 @@ def add_create(parser: argparse.ArgumentParser) -> None:
         default="none",
         choices=("none", "client", "server"),
         metavar="HOW",
-        help="Write no file. With =client, ask no server either.",
+        help="Write no file. With =client, also contact no server.",
     )

@@ -81,6 +81,6 @@ def add_deletions(parser: argparse.ArgumentParser) -> None:
         nargs="+",
         action="extend",
         metavar="NAME",
-        help="Let these go on: alice, or user/alice and group/alice if both are held.",
+        help="Confirm these deletions: alice, or user/alice and group/alice if both are held.",
     )
-    which.add_argument("--confirm-all", action="store_true", help="Let all go on.")
+    which.add_argument("--confirm-all", action="store_true", help="Confirm all held deletions.")

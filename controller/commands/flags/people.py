@@ -21,7 +21,9 @@ def add_recreate(parser: argparse.ArgumentParser) -> None:
     """Add the arguments of `recreate`."""
     which = parser.add_mutually_exclusive_group(required=True)
     which.add_argument("names", nargs="*", default=[], metavar="NAME", help="Usernames in lldap.")
-    which.add_argument("--all", action="store_true", help="All that say DeletedInLldap.")
+    which.add_argument(
+        "--all", action="store_true", help="All LldapUsers with the reason DeletedInLldap."
+    )
     _add_search(parser)
 
 
@@ -31,7 +33,7 @@ def _add_search(parser: argparse.ArgumentParser) -> None:
         "--namespace",
         type=values.namespace,
         metavar="NAME",
-        help="Of the LldapUser. Default: any.",
+        help="The LldapUser's namespace. Default: any.",
     )
     parser.add_argument(
         "--timeout",
@@ -67,4 +69,4 @@ def add_disable(parser: argparse.ArgumentParser) -> None:
 
 
 def _add_yes(parser: argparse.ArgumentParser) -> None:
-    parser.add_argument("-y", "--yes", action="store_true", help="Do not ask.")
+    parser.add_argument("-y", "--yes", action="store_true", help="Do not ask for confirmation.")

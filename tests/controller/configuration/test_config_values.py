@@ -208,8 +208,8 @@ def test_names_near_a_variable_that_came_later_only_earn_a_warning():
     environ = {"LLDAP_LDAPS_URL": "x", "LLDAP_BASEDN": "x"}
     assert made(**environ) == made()
     assert dict(ignored_variables(environ)) == {
-        "LLDAP_LDAPS_URL": "is no variable here. Write LLDAP_LDAP_URL, or leave it out.",
-        "LLDAP_BASEDN": "is no variable here. Write LLDAP_BASE_DN, or leave it out.",
+        "LLDAP_LDAPS_URL": "is not a known variable. Write LLDAP_LDAP_URL, or leave it out.",
+        "LLDAP_BASEDN": "is not a known variable. Write LLDAP_BASE_DN, or leave it out.",
     }
 
 

@@ -99,7 +99,7 @@ WARNINGS = {
     "has no effect": [user("a", passwordSecretRef={"name": "s"})],
     "filter by memberOf": [group("g", displayName=" Crew")],
     "/dry-run": [user("a", None, {"annotations": {f"{GROUP}/dryrun": "true"}})],
-    "does not belong into labels": [user("a", None, {"labels": {f"{GROUP}/paused": "true"}})],
+    "does not belong in labels": [user("a", None, {"labels": {f"{GROUP}/paused": "true"}})],
     "only keeps a member in": [group("g", exactMembers=True), membership("admin", "g")],
     'take "g" out of its spec.groups': [
         group("g"),
