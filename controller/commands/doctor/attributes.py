@@ -9,10 +9,11 @@ from informers import ApiFailure, RestClient
 
 
 def check_deleted_attributes(rest: RestClient, site: Inventory, findings: Findings) -> None:
-    """Repeat the ChangeUndone events of the LldapAttributeSchemas.
+    """Report each LldapAttributeSchema whose attribute was deleted in lldap and then recreated.
 
-    That kind has no status.undoneChanges, so the finding lasts only as long as the API server keeps
-    the event. The check is skipped if the caller may not list events.
+    An LldapAttributeSchema has no status.undoneChanges, so this check reads its ChangeUndone
+    events. The finding therefore lasts only as long as the API server keeps the event. A namespace
+    is skipped if the caller may not list its events.
     """
     schemas = {each.uid: each for each in site.objects if each.kind == LLDAP_ATTRIBUTE_SCHEMA.kind}
     query = [("fieldSelector", f"reason={EventReason.CHANGE_UNDONE}")]

@@ -1,6 +1,7 @@
-"""The check of LLDAP_BASE_DN and LLDAP_LDAP_URL, which go into generated Secrets.
+"""Checks LLDAP_BASE_DN and LLDAP_LDAP_URL, which the operator uses in the Secrets it generates.
 
-lldap's HTTP API does not show the base DN. Its root DSE does, to anybody, so no password is sent.
+lldap's HTTP API does not show the base DN, so this check reads the root DSE over LDAP. lldap allows
+an anonymous search of the root DSE, so no password is sent.
 """
 
 import socket
@@ -22,7 +23,7 @@ _LARGEST_RESPONSE = 65536
 
 
 class _NoRootDseError(Exception):
-    """The server did not answer the search as lldap does."""
+    """The server did not respond to the LDAP search with a root DSE that names a base DN."""
 
 
 def check_base_dn(servers: Servers, findings: Findings) -> None:

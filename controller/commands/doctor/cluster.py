@@ -1,4 +1,4 @@
-"""The checks of the Kubernetes cluster."""
+"""Checks the operator's CRDs, admission policies and RBAC permissions in the cluster."""
 
 from collections.abc import Callable, Iterator
 from contextlib import suppress
@@ -29,7 +29,7 @@ _DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 class ClusterChecks:
     """Checks the CRDs, policies and permissions, and compares the objects with lldap.
 
-    `directory` is what lldap holds, or None if that could not be read.
+    `directory` is a snapshot of lldap's accounts and groups, or None if lldap could not be read.
     """
 
     def __init__(self, servers: Servers, directory: Directory | None, findings: Findings) -> None:
@@ -40,7 +40,10 @@ class ClusterChecks:
         self._findings = findings
 
     def run(self) -> None:
-        """Run all checks. A check that cannot be made does not stop the others."""
+        """Check the connection to the API server, and then run the other checks of the cluster.
+
+        If a request of a later check fails, that check is reported as unknown and the rest go on.
+        """
         review = {"apiVersion": "authentication.k8s.io/v1", "kind": "SelfSubjectReview"}
         try:
             version = self._rest.get("/version").get("gitVersion", "")
@@ -50,7 +53,8 @@ class ClusterChecks:
             self._findings.wrong("API server", str(error), fix)
             return
         name = asked.get("status", {}).get("userInfo", {}).get("username", "")
-        self._findings.ok("API server", f"{version}, asked as {name}")  # whose rights are checked
+        # Show the caller's Kubernetes username, because the checks below run as that user.
+        self._findings.ok("API server", f"{version}, asked as {name}")
         checks: dict[str, Callable[[str], None]] = {
             **{kind.crd_name: partial(self._definition, kind) for kind in KINDS},
             **dict.fromkeys(POLICIES, self._policy),
@@ -111,7 +115,9 @@ class ClusterChecks:
 
     def _namespace(self, subject: str) -> None:
         name = self._config.lldap_virtual_group_namespace
-        with suppress(StatusError):  # Neither the operator nor the plugin's role may ask.
+        # Skip this check if the API server refuses the request. For example, the operator's
+        # service account may read only a few Namespaces, such as its own.
+        with suppress(StatusError):
             if self._get(f"/api/v1/namespaces/{name}") is None:
                 fix = f"run `kubectl create namespace {name}`, then plan and apply your files"
                 self._findings.attention(subject, "it is for the built-in groups, and is gone", fix)
@@ -134,11 +140,15 @@ class ClusterChecks:
 
 
 def differences(shipped: object, live: object, at: str = "") -> Iterator[str]:
-    """Yield the paths at which `live` differs from `shipped`, ignoring added fields."""
+    """Yield the paths at which `live` differs from `shipped`.
+
+    Fields that only `live` has are ignored, because the API server adds defaults to a CRD.
+    """
     if isinstance(shipped, dict) and isinstance(live, dict):
         for name, value in shipped.items():
             if name == "selectableFields" and name not in live:
-                continue  # Kubernetes 1.30 drops it.
+                # The API server of Kubernetes 1.30 drops selectableFields from a CRD.
+                continue
             yield from differences(value, live.get(name), f"{at}.{name}" if at else name)
     elif isinstance(shipped, list) and isinstance(live, list) and len(shipped) == len(live):
         for number, (ours, theirs) in enumerate(zip(shipped, live, strict=True)):

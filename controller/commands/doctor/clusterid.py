@@ -1,4 +1,8 @@
-"""Compares the cluster's id with the ids that lldap knows, which differ after a rebuild."""
+"""Compares this cluster's id with the cluster ids in the owner attributes of lldap's entries.
+
+A rebuilt cluster gets a new id unless LLDAP_CLUSTER_ID is set. The accounts and groups in lldap
+then still belong to the old id, so the objects in the new cluster cannot manage them.
+"""
 
 import re
 from collections import defaultdict
@@ -18,13 +22,19 @@ _SUBJECT = "cluster id"
 
 
 def check_cluster_id(site: Inventory, findings: Findings, *, is_pinned: bool) -> bool:
-    """Name what other clusters have in lldap, and tell whether this one seems to replace one."""
+    """Report the accounts and groups in lldap that belong to other clusters.
+
+    Return whether this cluster seems to be a rebuild of another cluster. `is_pinned` says whether
+    LLDAP_CLUSTER_ID is set.
+    """
     settings = site.settings
     if not settings.cluster:
         return False
     by_cluster, contested = _sort_by_cluster(site)
     others = by_cluster.keys() - {settings.cluster, *settings.dead_clusters}
-    # A cluster that has entries of its own and wants none of the other's shares lldap on purpose.
+    # Suspect a rebuild if an object here has the namespace and name of an entry's owner in another
+    # cluster, or if all owned entries belong to other clusters. Otherwise, assume that several
+    # clusters share lldap on purpose.
     suspects = others & contested or (others if others == by_cluster.keys() else set())
     former = max(sorted(suspects), key=lambda each: len(by_cluster[each]), default=None)
     pin = how_to_set(site.operator, LLDAP_CLUSTER_ID=settings.cluster)
@@ -57,7 +67,11 @@ def check_cluster_id(site: Inventory, findings: Findings, *, is_pinned: bool) ->
 
 
 def _sort_by_cluster(site: Inventory) -> tuple[dict[str, list[Entry]], set[str]]:
-    """Return each cluster's entries, and the clusters of which an object exists here too."""
+    """Return lldap's accounts and groups by their owner's cluster id, and the contested ids.
+
+    A cluster id is contested if an object in this cluster names one of that id's entries, and has
+    the same namespace and name as the entry's owner. Entries of other instances are left out.
+    """
     by_cluster, contested = defaultdict(list), set()
     for entry in site.entries:
         if (owner_attr := last_owner(entry)) and owner_attr.instance == site.settings.instance:
@@ -72,7 +86,11 @@ def _declare_dead(site: Inventory, cluster: str) -> dict[str, str]:
 
 
 def _describe(entries: list[Entry]) -> str:
-    """Put the deleted entries that give access first, so that a long list does not hide them."""
+    """Format the accounts and groups as a list for a message.
+
+    Entries that still give access although their object was deleted come first, because a long
+    list is cut off.
+    """
     held, others = [], []
     for entry in entries:
         if (state := recycle_state(entry)) is None:

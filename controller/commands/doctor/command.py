@@ -1,4 +1,4 @@
-"""The command `doctor`, which runs the checks in order."""
+"""Provides the entry point of the `doctor` command, which runs the checks and prints the result."""
 
 import argparse
 import os
@@ -23,7 +23,7 @@ from controller.process.clock import SystemClock
 
 
 def main(arguments: argparse.Namespace, servers: Servers) -> int:
-    """Run the command on standard output."""
+    """Run `doctor`, print its findings to standard output, and return the exit code."""
     servers.use_operator()
     wait_for_objects(servers, arguments.timeout)
     painted = colour.coloured(say, colour.DOCTOR, sys.stdout, os.environ)
@@ -40,9 +40,11 @@ def run_doctor(
     say: Callable[[str], None],
 ) -> int: ...
 def run_doctor(*args: Any, **kwargs: Any) -> int:
-    """Run all checks and return the exit code, 1 for a fault. Raises ConfigError.
+    """Run all checks, pass each line of output to `say`, and return the exit code.
 
-    The form with four arguments is that of the releases before 0.5.0.
+    The exit code is 1 if a finding is labelled WRONG, or with --strict also ACTION. Invalid
+    settings raise ConfigError. The overload with four arguments is kept for callers that were
+    written for releases before 0.5.0.
     """
     if len(args) + len(kwargs) == 2:
         return _check(*args, **kwargs)
@@ -55,7 +57,8 @@ def _connect_and_check(
     detected: Mapping[str, str],
     say: Callable[[str], None],
 ) -> int:
-    flags = {"verbose": True, **vars(arguments)}  # Those releases list the checks that pass.
+    # Default to --verbose, because releases before 0.5.0 also printed the checks that passed.
+    flags = {"verbose": True, **vars(arguments)}
     with closing(Servers(flags, environ, SystemClock(), detected=detected)) as servers:
         return _check(servers, say)
 

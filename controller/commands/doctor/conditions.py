@@ -1,4 +1,8 @@
-"""Waits for the objects that are in progress, and lists the others that are not Ready by cause."""
+"""Reports the objects that are not Ready, grouped by the cause of their failure.
+
+`doctor` first waits for the objects that the operator is still reconciling, so that a run right
+after `kubectl apply` does not report them as problems.
+"""
 
 import datetime
 import re
@@ -27,17 +31,23 @@ from informers import ApiFailure
 from lldap.names import group_key
 
 _WAITS_FOR_OTHERS = (Reason.DEPENDENCY_NOT_READY, MISSING)
-_PATIENCE_SECONDS = 15  # An object that has waited longer for another one is stuck.
+# An object that has waited this long for a user or group that it depends on counts as stuck, so
+# `doctor` stops waiting for that object.
+_PATIENCE_SECONDS = 15
 _UNSEEN = {"type": READY, "status": "Unknown", "reason": Reason.PENDING, "message": "no status yet"}
 
 
 def wait_for_objects(servers: Servers, seconds: float) -> None:
-    """Return when the operator has finished with each object, or when the time is over."""
+    """Wait up to `seconds` for the operator to finish reconciling its objects.
+
+    Return at once if the operator's Deployment has no ready Pod.
+    """
     if servers.operator and not servers.operator.ready_replicas:
         return
     settings, clock, pause = Settings.of(servers.config, ""), servers.clock, threading.Condition()
     end = clock.monotonic() + seconds
-    with suppress(ApiFailure), pause:  # The checks report the failure.
+    # Stop waiting if a request to the API server fails. The checks that run next report the error.
+    with suppress(ApiFailure), pause:
         while clock.monotonic() < end and any(
             instance_of(each.raw) == settings.instance and _is_in_progress(each, clock.now())
             for scope in settings.namespaces or [""]
@@ -59,18 +69,27 @@ def _is_in_progress(resource: Resource, now: datetime.datetime) -> bool:
 
 
 def trouble_of(resource: Resource) -> Object:
-    """Return the first of Ready and GroupsReady that is not True, or an empty mapping."""
+    """Return the object's Ready condition if it is not True, or else GroupsReady if that is not.
+
+    The result is empty if neither condition shows a problem. An object without a Ready condition
+    counts as Pending.
+    """
     conditions = find(resource.recorded, READY) or _UNSEEN, find(resource.recorded, GROUPS_READY)
     return next((each for each in conditions if each and each.get("status") != "True"), {})
 
 
 def check_conditions(objects: list[Resource], settings: Settings, findings: Findings) -> None:
-    """List the objects that are not Ready or lack a group. Call it after the causes' checks."""
+    """Report the objects whose Ready or GroupsReady condition is not True, grouped by cause.
+
+    Call this after the checks that find causes, such as an lldap outage. An object whose failure
+    an earlier finding explains is listed under that finding, and gets no finding of its own.
+    """
     troubled = [
         each
         for each in objects
         if trouble_of(each) and not is_former_object(settings, each)
-        # The LldapUser speaks for the memberships of its spec.groups.
+        # Skip the LldapMemberships that the operator generates from an LldapUser's spec.groups,
+        # because that LldapUser reports their problems in its GroupsReady condition.
         if not (each.kind == LLDAP_MEMBERSHIP.kind and is_generated(each))
     ]
     roots = {(e.kind, lldap_name_of(e)): e for e in troubled if not _waits(e)}
@@ -97,7 +116,10 @@ def _waits(resource: Resource) -> bool:
 
 
 def _awaited(resource: Resource) -> list[tuple[str, str]]:
-    """List the users and groups that the object needs, and that its message names."""
+    """Return the kind and the lldap name of each user or group that the object is waiting for.
+
+    A user or group in the spec counts only if the message of the failing condition mentions it.
+    """
     needed = [(LLDAP_GROUP.kind, each) for each in named_groups(resource)]
     if resource.kind == LLDAP_MEMBERSHIP.kind:
         group = group_key(group_name_of(resource))

@@ -1,7 +1,8 @@
-"""The checks of the operator's Deployment, for a `doctor` that does not run in its Pod.
+"""Checks the operator's Deployment when `doctor` runs outside the operator's Pod.
 
-A port-forward passes network policies and needs no name server. So that `doctor` reaches lldap does
-not show that the operator does. Only the operator's objects can show that.
+From outside, `doctor` may reach lldap through a port-forward, which bypasses network policies and
+DNS. So the operator may be unable to reach lldap even though `doctor` can. To find that out, this
+module reads the conditions that the operator has written on its objects.
 """
 
 import re
@@ -29,7 +30,10 @@ def check_deployment(
     *,
     reaches_lldap: bool,
 ) -> None:
-    """Check that the operator runs, in this version, and that it reaches lldap."""
+    """Check that the operator is running, has the same version as this command, and reaches lldap.
+
+    `reaches_lldap` says whether `doctor` itself could read lldap.
+    """
     namespace, deployment = operator.namespace, f"deployment/{operator.name}"
     tag = re.search(r":v?(\d+\.\d+\.\d+)(@|$)", operator.image)
     if tag and tag[1] != VERSION:
@@ -58,7 +62,11 @@ def check_deployment(
 def _check_connection(
     config: Config, rest: RestClient, findings: Findings, fix: str, *, reaches_lldap: bool
 ) -> None:
-    """Look at the objects of the built-in groups, of which one reports a lasting outage."""
+    """Check whether the operator reports that it cannot use lldap.
+
+    The operator creates an LldapGroup for each of lldap's built-in groups. During a lasting outage,
+    it reports the failure in the Ready condition of the LldapGroup for lldap_admin.
+    """
     states = [
         ready
         for kind, each in listed(rest, config.lldap_virtual_group_namespace)

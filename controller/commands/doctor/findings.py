@@ -1,4 +1,4 @@
-"""The lines that `doctor` prints."""
+"""Collects the results of the checks, and formats them as the output of `doctor`."""
 
 import re
 from collections.abc import Iterator
@@ -23,9 +23,13 @@ class _Finding:
 
 
 class Findings:
-    """Collects each finding with its remedy, and joins those that have one cause.
+    """Collects the findings (results of checks) that `doctor` prints.
 
-    `explains` is a pattern for the "Reason: message" of the objects that suffer from a finding.
+    In each method, `subject` names what was checked, `found` is the result, and `fix` is the
+    remedy. Findings with the same label and remedy are merged if they share a subject or a result.
+
+    `explains` is a regular expression for the "Reason: message" of an object's failing condition.
+    `add_to_cause` lists each matching object under the finding.
     """
 
     def __init__(self, operator: OperatorDeployment | None = None) -> None:
@@ -41,7 +45,10 @@ class Findings:
         self._add("note", subject, found, fix)
 
     def attention(self, subject: str, found: str, fix: str = "", *, explains: str = "") -> None:
-        """Report something that waits for an administrator. Only --strict fails for it."""
+        """Report a problem that an administrator has to act on.
+
+        Such a finding makes the exit code 1 only with --strict.
+        """
         self._add("ACTION", subject, found, fix, explains)
 
     def wrong(self, subject: str, found: str, fix: str, *, explains: str = "") -> None:
@@ -54,11 +61,14 @@ class Findings:
         found: str,
         fix: str = "run doctor as an administrator of the cluster to have this checked",
     ) -> None:
-        """Report a check that could not be made, which is not a fault."""
+        """Report a check that could not be run. This does not change the exit code."""
         self._add("unknown", subject, found, fix)
 
     def add_to_cause(self, subject: str, symptom: str) -> bool:
-        """List the subject under the finding that explains it, and tell whether there is one."""
+        """List `subject` under the first finding whose `explains` pattern matches `symptom`.
+
+        `symptom` is the "Reason: message" of a failing condition. Return whether a finding matched.
+        """
         for each in self._all:
             if each.explains and re.match(each.explains, symptom):
                 each.affected.append(subject)
@@ -67,16 +77,16 @@ class Findings:
 
     @property
     def wrongs(self) -> int:
-        """The number of faults."""
+        """The number of findings that are labelled WRONG."""
         return self._count("WRONG")
 
     @property
     def needs_attention(self) -> bool:
-        """Whether --strict fails."""
+        """Whether any finding is labelled WRONG or ACTION, which makes `doctor --strict` fail."""
         return bool(self.wrongs or self._count("ACTION"))
 
     def lines(self, *, verbose: bool) -> Iterator[str]:
-        """Yield the worst findings first, and the summary last."""
+        """Yield the lines of output, with the most severe findings first and the summary last."""
         for each in sorted(self._all, key=lambda each: _ORDER.index(each.label)):
             if verbose or each.label != "ok" or each.subjects[0] in _ALWAYS_SHOWN:
                 yield printable(f"{each.label:8}{list_names(each.subjects)}: {each.found[0]}")

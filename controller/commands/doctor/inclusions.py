@@ -1,4 +1,7 @@
-"""Finds the members that a group keeps because its LldapGroup with includeGroups was deleted."""
+"""Finds the members that stay in an lldap group after its LldapGroup was deleted.
+
+This concerns members that the operator had added because of the object's spec.includeGroups.
+"""
 
 from controller.access.grants import Source, parse_record, stored_values
 from controller.api import webui
@@ -14,7 +17,7 @@ def check_retained_inclusions(site: Inventory, findings: Findings) -> None:
 
     For example, `media` had `includeGroups: [family]` and stayed in lldap when its object was
     deleted. If bob leaves `family` afterwards, no object removes him from `media`. His record of
-    grants still names the inclusion as his only reason to be there.
+    grants (the attribute `kubernetes-grants`) shows that only the inclusion put him into `media`.
     """
     users = {each.id: each for each in site.directory.users}
     members_by_id = {str(each.id): each.members for each in site.directory.groups}

@@ -1,4 +1,4 @@
-"""What lldap and the cluster hold, as the checks that compare the two need it."""
+"""Pairs lldap's accounts and groups with the Kubernetes objects, for checks that compare them."""
 
 import datetime
 from collections import defaultdict
@@ -15,12 +15,12 @@ from controller.ownership.ownerstate import OwnerState, owner_state
 from lldap import Directory
 
 SHOWN_FOR = datetime.timedelta(days=7)
-"""For so long `doctor` reports something that has happened."""
+"""How long `doctor` keeps reporting a past event, such as a change that the operator undid."""
 
 
 @dataclass(frozen=True)
 class Inventory:
-    """Holds the entries of lldap, and the objects that this operator serves."""
+    """A snapshot of lldap's accounts and groups, and of the objects that this operator manages."""
 
     directory: Directory
     objects: list[Resource]
@@ -36,23 +36,23 @@ class Inventory:
 
     @property
     def users(self) -> list[Resource]:
-        """The LldapUsers."""
+        """The LldapUser objects that this operator manages."""
         return [each for each in self.objects if each.kind == LLDAP_USER.kind]
 
     def owner(self, entry: Entry) -> Resource | None:
-        """Return the object whose status names the entry."""
+        """Return the object whose status.uuid is the uuid of this account or group, or None."""
         return self._by_uuid.get((kind_of(entry).kind, entry.uuid))
 
     def find_by_lldap_name(self, entry: Entry) -> Resource | None:
-        """Return an object that asks for the entry's name."""
+        """Return an object whose spec has the name of this account or group, or None."""
         return next(reversed(self.competitors(kind_of(entry), name_of(entry))), None)
 
     def competitors(self, kind: Kind, name: str) -> list[Resource]:
-        """Return all objects that ask for the name."""
+        """Return all objects of this kind whose spec has `name` as the username or group name."""
         return self._by_lldap_name.get((kind.kind, name), [])
 
     def state(self, entry: Entry) -> OwnerState:
-        """Return who has the entry."""
+        """Return the ownership of the account or group, such as owned, abandoned or free."""
         owner, candidate = self.owner(entry), self.find_by_lldap_name(entry)
         is_owned = bool(owner or (candidate and candidate.uid == owner_uid(entry.attributes)))
         return owner_state(entry, self.settings, is_owned=is_owned, is_named=bool(candidate))

@@ -1,4 +1,4 @@
-"""Finds the accounts that must be locked out and are not.
+"""Finds the accounts that should be locked out but still have access.
 
 These checks compare each spec with lldap, and do not trust the status. An operator that hangs, or
 whose clock is wrong, leaves an object Ready although its account should be locked out by now.
@@ -53,10 +53,11 @@ def check_lock_outs(site: Inventory, findings: Findings) -> None:
 
 
 def _object_of(site: Inventory, user: User) -> Resource | None:
-    """Return the LldapUser that owns the account, or else a Ready one with its username.
+    """Return the LldapUser that owns the account, or else a Ready LldapUser with its username.
 
-    The second case is an account that was replaced in lldap without the operator noticing. An
-    LldapUser that is not Ready, for example with Conflict, has a finding of its own.
+    The fallback covers an account that was deleted and created again in lldap without the operator
+    noticing. The fallback skips an LldapUser that is not Ready, for example because of a Conflict,
+    since `check_conditions` reports that object.
     """
     ready = (each for each in site.competitors(LLDAP_USER, user.id) if not trouble_of(each))
     return site.owner(user) or next(ready, None)

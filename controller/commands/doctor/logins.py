@@ -1,4 +1,4 @@
-"""Finds the people and applications whose access is not what their Ready objects suggest."""
+"""Finds problems with passwords, groups and admin access that the Ready condition does not show."""
 
 import datetime
 
@@ -26,7 +26,9 @@ from controller.ownership.entries import lldap_name_of, name_of, virtual_groups
 from lldap import Directory, User
 from lldap.names import LLDAP_ADMIN
 
-_WITH_THE_ACCOUNT = datetime.timedelta(minutes=1)  # A later first password has replaced one.
+# A generated password that is set within this time after an account's creation counts as the
+# account's original password. If it is set later, it is assumed to have replaced another password.
+_WITH_THE_ACCOUNT = datetime.timedelta(minutes=1)
 
 
 def check_logins(site: Inventory, findings: Findings) -> None:
@@ -35,7 +37,8 @@ def check_logins(site: Inventory, findings: Findings) -> None:
     enabled = {each.id: each for each in directory.users if not has_disabled_address(each)}
     admins = admins_of(directory)
     if not admins.intersection(enabled) - {settings.own_user}:
-        # Whoever gives the operator lldap's own admin knows that password, and uses it too.
+        # If the operator logs in as lldap's default `admin`, the person who installed it knows that
+        # password and can use the same account. Having no other admin is then only worth a note.
         report = findings.note if settings.own_user == "admin" else findings.attention
         report(
             "admins",
@@ -52,7 +55,8 @@ def check_logins(site: Inventory, findings: Findings) -> None:
 
 def _check_unapplied_lock_outs(site: Inventory, findings: Findings) -> None:
     unapplied = (each for each in site.users if is_unapplied_lock_out(each, site.now))
-    # An object that no tool applies has no file that could disagree.
+    # Skip an LldapUser that was never applied from a file, because no file can contradict its
+    # spec.disabled. Still report it if its lock-out is inherited from an earlier LldapUser.
     users = [each for each in unapplied if find_appliers(each.raw) or inherited_lock_out(each)]
     for each in users:
         by = "an earlier object" if inherited_lock_out(each) else "a command"
@@ -66,7 +70,12 @@ def _check_unapplied_lock_outs(site: Inventory, findings: Findings) -> None:
 
 
 def _check_guarded_members(site: Inventory, findings: Findings) -> None:
-    """Find the members that a built-in group keeps although its object was pruned."""
+    """Report the members of a built-in group whose LldapGroup has lost spec.allowedNamespaces.
+
+    When that LldapGroup is deleted, for example by a GitOps prune, the operator creates it again
+    without the field. Members from other namespaces then stay in the group only because the guard
+    against mass deletion is on.
+    """
     groups = {name_of(each): each for each in site.directory.groups}
     built_in = virtual_groups(site.settings) if site.settings.mass_deletion_threshold else {}
     for each in site.objects:
@@ -137,7 +146,8 @@ def _check_passwords(
         elif record.stage is Stage.FIRST and owner and _has_new_first_password(user, owner):
             replaced.append(owner)
     if lost:
-        # Before 0.6.3 lldap does not show whether somebody has set a password since.
+        # lldap before 0.6.3 does not report when a password was changed. These accounts may then
+        # have a new password already, so the finding is only a note.
         is_sure = lost[0].password_modified_date is not None
         (findings.attention if is_sure else findings.note)(
             "destroyed passwords",
@@ -157,7 +167,11 @@ def _check_passwords(
 
 
 def _has_new_first_password(user: User, owner: Resource) -> bool:
-    """Tell whether the account got a generated password late, although nobody asked for a reset."""
+    """Return whether a generated password replaced the account's password without a reset request.
+
+    This happens when a disabled account is enabled again. A replacement is assumed if the account
+    was adopted, or if the password was set more than a minute after the account was created.
+    """
     status = PasswordStatus(owner.recorded)
     if status.reset_at or status.done_reset or not status.generated_secret:
         return False

@@ -42,7 +42,7 @@ from lldap.serverkey import ServerKey
 class ObjectChecks:
     """Reads the conditions of the objects, and compares the objects with lldap.
 
-    `directory` is what lldap holds, or None if that could not be read.
+    `directory` is a snapshot of lldap's accounts and groups, or None if lldap could not be read.
     """
 
     def __init__(self, servers: Servers, directory: Directory | None, findings: Findings) -> None:
@@ -52,7 +52,7 @@ class ObjectChecks:
         self._findings = findings
 
     def run(self, subject: str) -> None:
-        """Run all checks. Raises what the REST client raises."""
+        """List the objects and run all checks on them. Raises ApiFailure if listing fails."""
         settings = self._servers.settings
         try:
             objects = list(listed(self._rest, None))
@@ -85,9 +85,10 @@ class ObjectChecks:
         self._deletions_waiting_for_lldap(served, settings)
 
     def _deletions_waiting_for_lldap(self, objects: list[Resource], settings: Settings) -> None:
-        """Advise `release` for deleted objects that wait for lldap, as their own status does.
+        """Report the objects whose deletion is blocked because lldap is unavailable.
 
-        If lldap ran in the namespace that is being deleted, it will never answer again.
+        If lldap itself ran in a namespace that is being deleted, lldap will not come back. The
+        finding therefore suggests the `release` command, which removes the objects' finalizers.
         """
         waiting = defaultdict(list)
         for each in objects:
@@ -125,7 +126,8 @@ class ObjectChecks:
         try:
             refused = [n for n in namespaces if not may_create_secrets(self._rest, n, operator)]
         except ApiFailure:
-            return  # The check of the rights has said that they cannot be read.
+            # `ClusterChecks` makes the same kind of access review, and reports when that fails.
+            return
         if refused:
             reasons = {conditions.trouble_of(each).get("reason") for each in generating}
             (self._findings.wrong if Reason.FORBIDDEN in reasons else self._findings.attention)(
@@ -150,7 +152,11 @@ class ObjectChecks:
             self._findings.wrong(f"namespace {namespace}", found, fix)
 
     def _unwatched_owners(self, settings: Settings) -> None:
-        """Name the namespaces that are not watched but still own something in lldap."""
+        """Report the unwatched namespaces whose objects still own accounts or groups in lldap.
+
+        This check reads the owner attributes in lldap. It is the fallback for a caller who may not
+        list objects in all namespaces, and so cannot look for leftover finalizers.
+        """
         found = (
             owned_entries(self._directory, settings.instance, {settings.cluster})
             if self._directory

@@ -1,4 +1,7 @@
-"""Finds the accounts and groups that no object manages, where that matters."""
+"""Finds the accounts and groups in lldap that no object manages and that an admin should review.
+
+An example is an account that can still log in although its LldapUser was deleted.
+"""
 
 from collections import defaultdict
 
@@ -23,7 +26,11 @@ _WITHOUT_OBJECT = {OwnerState.FREE, OwnerState.ABANDONED, OwnerState.UNREADABLE}
 
 
 def check_owners(site: Inventory, findings: Findings, *, reported: list[User]) -> None:
-    """Name each entry once, unless another check has `reported` it."""
+    """Report the accounts and groups that have lost their object, and unmanaged privileged users.
+
+    Each account or group appears in at most one finding. The accounts in `reported` are skipped,
+    because another check has already reported them.
+    """
     built_in = [each for each in site.directory.groups if gives_privileges(each)]
     left, dead, privileged, instance = {}, [], {}, site.settings.instance
     dropped: list[Entry] = []
@@ -74,9 +81,9 @@ def check_owners(site: Inventory, findings: Findings, *, reported: list[User]) -
 def _has_lost_owner_in_bin(entry: Entry) -> bool:
     """Return whether the entry left the recycle bin only because its owner attribute is gone.
 
-    That happens to every entry in the bin when an admin deletes the owner attribute from lldap's
-    schema. The operator cannot put the owner back, because `release` leaves the same state behind,
-    and a released entry must never be deleted.
+    That happens to every account and group in the recycle bin when an admin deletes the owner
+    attribute from lldap's schema. The operator cannot restore the attribute, because the `release`
+    command leaves an entry in the same state, and a released entry must never be deleted.
     """
     return (
         RECYCLE_BIN_ATTRIBUTE in entry.attributes
@@ -104,7 +111,11 @@ def _report_dropped_from_bin(site: Inventory, findings: Findings, entries: list[
 
 
 def check_invitations(site: Inventory, findings: Findings) -> None:
-    """Name the invitations that no object has used."""
+    """Report the accounts and groups that have an unused invitation.
+
+    An invitation is a value of the owner attribute that lets one specific object adopt the account
+    or group. No other object can adopt the entry until the invitation is withdrawn.
+    """
     by_namespace, instance = defaultdict(list), site.settings.instance
     for entry, invitation in invited(site.directory, instance):
         by_namespace[invitation.namespace].append(f"{label_of(entry)} ({invitation.key})")

@@ -1,4 +1,4 @@
-"""Says how soon the operator notices a change made in lldap, and what makes that costly."""
+"""Reports how often the operator polls lldap for changes, and which photos make that expensive."""
 
 from contextlib import suppress
 
@@ -14,7 +14,11 @@ from lldap import Client, Directory, LldapError
 def check_polling(
     config: Config, client: Client, directory: Directory, findings: Findings, clock: Clock
 ) -> None:
-    """Time one poll, and report the interval that the operator computes from such a time."""
+    """Time one read of lldap's accounts and groups, and report the resulting poll interval.
+
+    The operator polls less often when a read is slow. Also report each disabled account whose photo
+    the operator has to download in order to detect a password change.
+    """
     with suppress(LldapError):
         for user in filter(client.needs_photo_for_state, filter(seems_locked_out, directory.users)):
             findings.note(f"account {user.id}", f"it is disabled, and {PHOTO_COST}", PHOTO_FIX)

@@ -1,4 +1,7 @@
-"""Lists what is in the recycle bin, and says what a mistaken prune has done or would do."""
+"""Reports the accounts and groups in the recycle bin, and the risk of deleting objects by mistake.
+
+The recycle bin keeps an account or group in lldap for a while after its object was deleted.
+"""
 
 import datetime
 
@@ -35,7 +38,11 @@ _ONE_PRUNE = datetime.timedelta(days=1)
 
 
 def check_recycle_bin(site: Inventory, findings: Findings) -> None:
-    """Name each entry with its times. One that is still in its delay needs attention."""
+    """Report each account and group in the recycle bin, and when it will be deleted from lldap.
+
+    An entry that the operator has not locked out yet is labelled ACTION, because applying its
+    object again in time still avoids the loss of its password or members.
+    """
     settings = site.settings
     found = sorted(recycled_entries(site.entries, settings), key=lambda each: each[1].delete_at)
     if held := [each for each in found if each[1].held]:
@@ -65,7 +72,8 @@ def check_recycle_bin(site: Inventory, findings: Findings) -> None:
         if not has_lost_access(entry, state):
             message = describe_coming_loss(entry, state)
         elif isinstance(entry, User) and not is_locked_out(entry):
-            message = "not locked out"  # `check_lock_outs` gives the advice.
+            # The lock-out is overdue. `check_lock_outs` reports that separately, with a remedy.
+            message = "not locked out"
         (findings.note if state.is_locked_out else findings.attention)(
             _SUBJECT,
             f"{describe_recycled(entry, state)} of {state.owner_attr.key}: {message}, to be "
@@ -84,9 +92,14 @@ def check_recycle_bin(site: Inventory, findings: Findings) -> None:
 def _describe_wait(
     site: Inventory, entry: Entry, state: RecycleState, held: list[tuple[Entry, RecycleState]]
 ) -> str:
-    """Say what keeps the entry from being deleted at its time, if anything does."""
+    """Return a clause that says what postpones the entry's final deletion, or "" if nothing does.
+
+    The cause is an object that waits to restore the entry, or a related deletion that the guard
+    against mass deletion is holding.
+    """
     for each in site.competitors(kind_of(entry), lldap_name_in_bin(entry, state)):
-        # An LldapGroup that has a group, or that may not restore this one, does not need it.
+        # An LldapGroup waits for the group in the recycle bin only if it is allowed to restore that
+        # group, and does not already have another group in lldap.
         waits = isinstance(entry, User) or (state.is_for(each) and "uuid" not in each.recorded)
         if waits and reserves_name(each, is_named=each.key == state.successor):
             return f", but not while {each.kind} {each.key} waits for it"
@@ -95,12 +108,20 @@ def _describe_wait(
 
 
 def has_lost_access(entry: Entry, state: RecycleState) -> bool:
-    """Tell whether the entry's delay is over, or the account was disabled before its deletion."""
+    """Return whether an account or group in the recycle bin has been locked out.
+
+    The operator does that when the deletion delay ends. An account may also have been disabled
+    before its LldapUser was deleted.
+    """
     return state.is_locked_out or (isinstance(entry, User) and is_locked_out(entry))
 
 
 def _has_lost_password(entry: Entry, state: RecycleState, now: datetime.datetime) -> bool:
-    """Leave out the people who were disabled or expired before their object was deleted."""
+    """Return whether an unconfirmed deletion destroyed the account's password within the last day.
+
+    An account that was already disabled or expired does not count, because it would have lost its
+    password without the deletion too.
+    """
     if not isinstance(entry, User) or not state.is_locked_out or state.is_confirmed:
         return False
     record = read_record(entry)
@@ -109,7 +130,12 @@ def _has_lost_password(entry: Entry, state: RecycleState, now: datetime.datetime
 
 
 def check_deletion_policies(site: Inventory, findings: Findings) -> None:
-    """Find files that say Delete without the guard, and files that are silent although it is on."""
+    """Check that spec.deletionPolicy of the objects fits the guard against mass deletion.
+
+    If the guard is off, report the accounts and groups that deleting their objects would harm. If
+    the guard is on, report the adopted accounts and groups whose object sets no deletionPolicy,
+    because deleting such an object leaves the entry in lldap.
+    """
     settings, doomed, silent, risks_adopted = site.settings, [], [], False
     for entry in (each for each in site.entries if not is_built_in(name_of(each))):
         if owner := site.owner(entry):
@@ -126,7 +152,9 @@ def check_deletion_policies(site: Inventory, findings: Findings) -> None:
             harm = "destroy the passwords or memberships of"
             harm = harm if settings.recycle_bin_seconds else "delete for good"
             found += f", so a mistaken prune would {harm} {list_names(doomed)}"
-        # `adopt` writes Delete only while the guard is on, so these files have lost it.
+        # By default, `adopt` writes `deletionPolicy: Delete` only while the guard against mass
+        # deletion is on. An adopted entry with that policy suggests that the guard was switched off
+        # later, perhaps by accident during an upgrade.
         if risks_adopted:
             fix = f"{_GUARDS}. If an upgrade has dropped the setup for one admin, "
             findings.attention("setup", found, fix + how_to_get_guards(site.operator))

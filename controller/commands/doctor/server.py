@@ -1,4 +1,4 @@
-"""The checks of lldap: login, password protocol and schema."""
+"""Checks the operator's login to lldap, and lldap's password protocol, schema and groups."""
 
 from collections.abc import Mapping
 
@@ -36,14 +36,18 @@ from lldap.opaque import InvalidMessage
 from lldap.passwords import OwnCredentials, PasswordExchange, ServerVersion
 
 OUTAGE = f"LldapUnavailable|Forbidden: (?!.*{SECRET_REFUSED})"
-"""What objects say while the operator cannot use lldap."""
+"""A pattern for the "Reason: message" in an object's status while the operator cannot use lldap.
 
-# When lldap cannot be read, the first row that fits the error gives the subject and the remedy.
+It excludes a Forbidden that is about writing a Secret, because that comes from the API server.
+"""
+
 _AGREE = "make the Secret and lldap agree; no restart is needed"
 _CORRECT_LOGIN = (
     "if the username is wrong, correct LLDAP_ADMIN_USERNAME, which needs a restart. If the "
     "password is wrong, make the Secret and lldap agree, which needs no restart"
 )
+# Maps an error from reading lldap to the subject and the remedy that `doctor` prints. The first
+# matching row is used, so a subclass must come before its base class.
 _MISTAKES: Mapping[type[Exception], tuple[str, str]] = {
     CredentialsError: ("login", _AGREE),
     LoginRefused: ("login", _CORRECT_LOGIN),
@@ -76,7 +80,10 @@ _MISTAKES: Mapping[type[Exception], tuple[str, str]] = {
 def check_lldap(
     config: Config, client: Client, findings: Findings, operator: OperatorDeployment | None
 ) -> Directory | None:
-    """Check the login, and return what lldap holds if that can be read."""
+    """Check the operator's login to lldap, lldap's schema and its built-in groups.
+
+    Return a snapshot of lldap's accounts and groups, or None if lldap cannot be read.
+    """
     name = config.lldap_admin_username
     try:
         directory = whole_directory(client, name)
@@ -103,7 +110,10 @@ def _split_advice(error: Exception) -> tuple[str, str]:
 
 
 def _describe(error: Exception) -> str:
-    """Describe the error without advising `doctor`, as the message for objects does."""
+    """Return the error's message for use in the output of `doctor`.
+
+    For Unavailable, `explain_probe` would add the advice to run `doctor`, which is useless here.
+    """
     return str(error) if isinstance(error, Unavailable) else explain_probe(error).message
 
 
@@ -123,7 +133,7 @@ def check_passwords(session: Session, own: OwnCredentials, findings: Findings) -
 
 
 def _check_contents(directory: Directory, findings: Findings) -> None:
-    """Check the operator's attributes and the built-in groups."""
+    """Check that the operator's attributes have the right types, and that built-in groups exist."""
     shared = [("mark", SHAPE), ("deletions", FORMER_OWNER_SHAPE), ("deletions", BIN_SHAPE)]
     of_users = [*shared, ("grants", GRANTS_SHAPE), ("password record", PASSWORD_SHAPE)]
     for target in Target:

@@ -1,4 +1,7 @@
-"""Checks that the users' passwords were set under a key that lldap still has."""
+"""Checks that lldap's server key has not changed since the operator set the users' passwords.
+
+A password stops working when lldap starts with another key seed or key file.
+"""
 
 from collections.abc import Iterable
 
@@ -14,7 +17,7 @@ SUBJECT = "lldap's key"
 
 
 def check_server_key(key: ServerKey, users: Iterable[Resource], findings: Findings) -> None:
-    """Compare lldap's present key with the one in the status of each LldapUser."""
+    """Report the LldapUsers whose status records a server key that lldap no longer uses."""
     recorded = {
         user.key: value for user in users if (value := PasswordStatus(user.recorded).server_key)
     }

@@ -1,4 +1,8 @@
-"""Lists the changes in lldap that the operator has undone lately, by their cause."""
+"""Reports the changes made directly in lldap that the operator has recently undone.
+
+The changes come from each object's status.undoneChanges. They are grouped by their likely cause: a
+second operator, a restore of lldap's database from a backup, or an edit by a person.
+"""
 
 import datetime
 from typing import NamedTuple
@@ -26,8 +30,12 @@ from controller.reconcilers.common.drift import (
 from lldap import User
 from lldap.names import group_key
 
-_ONE_RESTORE = datetime.timedelta(minutes=2)  # Its repairs lie so close together.
-_LONGEST_TRUCE = datetime.timedelta(minutes=30)  # Two operators back off for up to one resync.
+# Changes that the operator undid within this time of each other are attributed to the same restore
+# of lldap's database.
+_ONE_RESTORE = datetime.timedelta(minutes=2)
+# Two operators that overwrite each other's owner attribute back off for up to one resync period.
+# Their conflict therefore counts as over only after this much time without an overwrite.
+_LONGEST_TRUCE = datetime.timedelta(minutes=30)
 _LOCKED_OUT_AGAIN = UndoneType.ENABLED, ""
 _RETURNED = UndoneType.DELETED, "restored"
 _OWNER_CHANGED = UndoneType.EDITED, MARK_ATTRIBUTE
@@ -36,14 +44,18 @@ _OWNER_CHANGED = UndoneType.EDITED, MARK_ATTRIBUTE
 class _Undone(NamedTuple):
     resource: Resource
     change: tuple[str, str]
-    """The item's type and name."""
+    """The fields `type` and `name` of the item in status.undoneChanges, such as (Edited, email)."""
     at: datetime.datetime
     times: int
     is_edited_since: bool
 
 
 def check_undone_changes(site: Inventory, findings: Findings) -> list[User]:
-    """Report the changes, and return the accounts that a restore has opened again."""
+    """Report the changes in lldap that the operator has undone during the last seven days.
+
+    Return the accounts that can log in again because lldap's database seems to have been restored
+    from a backup, so that later checks do not report them a second time.
+    """
     items = [
         _Undone(
             each,
@@ -89,7 +101,11 @@ def _report_session(item: _Undone, site: Inventory, findings: Findings) -> None:
 
 
 def _report_change(item: _Undone, site: Inventory, findings: Findings, *, is_settled: bool) -> None:
-    """A repair needs attention only if it gave back access that somebody had taken away."""
+    """Report one change in lldap that the operator has undone.
+
+    The finding is labelled ACTION only if undoing the change may have given back access that an
+    admin meant to revoke. That applies to a removed member, a deletion and a changed email address.
+    """
     resource = item.resource
     change, edit = describe_undone(resource, *item.change)
     found = f"{resource.kind} {resource.key}: {change} in lldap; {_describe_undoing(item)}"
@@ -132,11 +148,15 @@ def _report_restore(site: Inventory, repairs: list[_Undone], findings: Findings)
 
 
 def _has_lost_reset(user: User, owner: Resource) -> bool:
-    """A password that was set after the reset was asked for has replaced the former one."""
+    """Return whether a restore of lldap's database brought back the password from before a reset.
+
+    The result is False if the account's password was set after the reset was requested, because
+    the old password then no longer works.
+    """
     record = read_record(user)
     if record is None or record.result is not ResetResult.UNDONE:
         return False
-    # `reset-password` writes the time, a hyphen and a random suffix.
+    # The `reset-password` command sets this annotation to "<time>-<random suffix>".
     asked = parse_expiry(owner.annotations.get(RESET_PASSWORD_ANNOTATION, "").rpartition("-")[0])
     return asked is None or datetime.datetime.fromisoformat(password_date(user)) < asked
 
@@ -150,7 +170,11 @@ def _list_claims(items: list[_Undone]) -> str:
 
 
 def _is_settled(item: _Undone, members: dict[str, frozenset[str]]) -> bool:
-    """The status has no values, so apart from members any later edit counts as the answer."""
+    """Return whether the change that the operator undid seems to have been dealt with since.
+
+    An added or removed member is settled if the group in lldap now reflects that change. For other
+    changes, status.undoneChanges stores no value to compare, so any later edit of the spec counts.
+    """
     what, name = item.change
     if what not in {UndoneType.MEMBER_ADDED, UndoneType.MEMBER_REMOVED}:
         return item.is_edited_since
