@@ -1,4 +1,8 @@
-"""Reads from lldap what no object says. The help desk's role does not allow that."""
+"""Reads details of accounts directly from lldap, to improve the commands' warnings and advice.
+
+These reads are optional, because a caller who has only the ClusterRole `lldap-operator-help-desk`
+cannot reach lldap.
+"""
 
 from collections.abc import Sequence
 from contextlib import suppress
@@ -29,14 +33,14 @@ UNREADABLE: Final = (ConfigError, CredentialsError, LldapError)
 
 
 class Accounts:
-    """The accounts of the operator's lldap, as far as it can be read."""
+    """Looks up accounts in lldap, and falls back to a neutral result if lldap cannot be read."""
 
     def __init__(self, servers: Servers) -> None:
         self._servers = servers
 
     @cached_property
     def admins(self) -> set[str] | None:
-        """The admins besides the operator, or None if lldap cannot be read."""
+        """The usernames of lldap's admins except the operator, or None if lldap cannot be read."""
         servers = self._servers
         with suppress(*UNREADABLE):
             servers.use_operator()
@@ -46,20 +50,27 @@ class Accounts:
         return None
 
     def find(self, username: str) -> User | None:
-        """Return the account, if lldap can be read and has it."""
+        """Return the lldap account, or None if it does not exist or lldap cannot be read."""
         with suppress(*UNREADABLE):
             return None if self.admins is None else self._servers.client.user(username)
         return None
 
     def find_by_address(self, user: Resource) -> str | None:
-        """Return the username of the account that is seen to have the user's spec.email."""
+        """Return the username of the lldap account that has this LldapUser's spec.email.
+
+        Return None if no account has that address, or if lldap cannot be read.
+        """
         with suppress(*UNREADABLE):
             if self._serves(user):
                 return self._servers.client.find_user_by_email(user.spec.get("email", ""))
         return None
 
     def describe_privileges(self, user: Resource) -> list[str]:
-        """Name the account's built-in groups, also those given in the web UI."""
+        """Return warning lines that name the account's built-in groups, such as lldap_admin.
+
+        The groups are read from lldap, so they include groups that were assigned in the web UI. If
+        lldap cannot be read, only spec.groups is checked, and an extra line says so.
+        """
         name, groups = lldap_name_of(user), set(named_groups(user))
         doubts = [f"lldap cannot be read, so only spec.groups of {name} was checked."]
         with suppress(*UNREADABLE):
@@ -70,7 +81,10 @@ class Accounts:
         return [f"{name} {role}: the account is in {built_in}.", *doubts] if built_in else doubts
 
     def describe_photo(self, user: Resource) -> list[str]:
-        """Name a photo that makes the checks of a disabled account costly."""
+        """Return a note if the account's photo makes it expensive to keep the account disabled.
+
+        In that case, the operator downloads the photo each time it checks for a password change.
+        """
         account = self.find(lldap_name_of(user)) if self._serves(user) else None
         with suppress(*UNREADABLE):
             if account and self._servers.client.needs_photo_for_state(account):
@@ -78,7 +92,10 @@ class Accounts:
         return []
 
     def has_replaced_first_password(self, user: Resource) -> bool:
-        """Tell whether lldap is seen to have a password that the operator has not noticed yet."""
+        """Return whether the first password was changed in lldap without the operator noticing yet.
+
+        The generated Secret then holds an outdated password. Return False if lldap cannot be read.
+        """
         account = self.find(lldap_name_of(user))
         if account is None or account.uuid != user.recorded.get("uuid"):
             return False
@@ -86,12 +103,15 @@ class Accounts:
         return record is not None and record.stage is Stage.FIRST and record.is_outdated(account)
 
     def has_last_admin(self, users: Sequence[Resource]) -> bool:
-        """Tell whether lldap is seen to have no other admins than these."""
+        """Return whether `users` include all of lldap's admins, apart from the operator's account.
+
+        Return False if there are no such admins, or if lldap cannot be read.
+        """
         names = set(map(lldap_name_of, filter(self._serves, users)))
         return bool(self.admins and self.admins <= names)
 
     def advise_without_object(self, account: User) -> str:
-        """Say how the command can be made to work for an account without an LldapUser."""
+        """Return advice on what to do about an lldap account for which no LldapUser was found."""
         name, config = account.id, self._servers.config
         instance, locks = config.lldap_instance, self._servers.flags["command"] == "disable"
         if name == user_key(config.lldap_admin_username):

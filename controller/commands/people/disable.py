@@ -1,4 +1,4 @@
-"""`disable` locks people out now, without waiting for Git."""
+"""Implements `disable`, which locks accounts out at once, without waiting for a GitOps sync."""
 
 import argparse
 from contextlib import suppress
@@ -63,15 +63,20 @@ def main(arguments: argparse.Namespace, servers: Servers) -> int:
 
 
 class _Disable:
-    """The steps of one run. Each raises RefusedError."""
+    """The steps of the `disable` command. A step raises RefusedError if it cannot go ahead."""
 
     def __init__(self, servers: Servers) -> None:
         self._servers, self._users, self._files = servers, Users(servers), Files(servers)
         self._without_file: dict[str, Manifest] = {}
-        self._misplaced: dict[str, str] = {}  # By username, why the folder cannot take the file.
+        # Maps a username to the reason why its new manifest cannot go into the --output folder.
+        self._misplaced: dict[str, str] = {}
 
     def find(self, username: str) -> Resource | None:
-        """Return the account's object, which has no uid if it is still to be created."""
+        """Return the account's LldapUser, or None if it has none and is already locked out.
+
+        With --output, an account without an LldapUser gets a new object. That object has no uid,
+        because `lock` has yet to create it in the cluster.
+        """
         try:
             user = self._users.find(username)
         except NoObjectError as error:
@@ -85,9 +90,14 @@ class _Disable:
         return user
 
     def _adopt(self, username: str) -> Resource | None:
-        """Return a new, disabled LldapUser for the account, and remember the file that it needs."""
+        """Build a disabled LldapUser for an account that has none, or return None if impossible.
+
+        If the --output folder has no manifest for the account, keep the new manifest for `write`.
+        """
         servers, folder = self._servers, None
-        with suppress(OutputError):  # `write` reports that, after the lock-out.
+        # A problem with the --output folder must not prevent the lock-out, so ignore it here.
+        # `write` reports the problem after the account has been disabled.
+        with suppress(OutputError):
             folder = self._files.folder_of(servers.config.lldap_instance)
         try:
             adopted = adopted_user(servers, username, folder, servers.flags["namespace"])
@@ -110,7 +120,11 @@ class _Disable:
     def _adopt_in_trusted_namespace(
         self, username: str, refused: Manifest, folder: Folder | None
     ) -> AdoptedUser | None:
-        """Use the namespace of the built-in groups, whose objects may disable any account."""
+        """Build the LldapUser in LLDAP_VIRTUAL_GROUP_NAMESPACE, where it may disable any account.
+
+        This is the fallback for an account that is too privileged for the namespace of `refused`.
+        If the caller chose that namespace with -n, raise RefusedError instead.
+        """
         servers = self._servers
         trusted = servers.config.lldap_virtual_group_namespace
         why = (
@@ -123,7 +137,8 @@ class _Disable:
             command = account_command("disable", username, options=options, instance=instance)
             raise RefusedError(f"{why}. To disable it, run {command}")
         complain(printable(f"{why}. Its LldapUser goes into {trusted}."))
-        # A file that the account has already would keep the new object in the refused namespace.
+        # Ignore the folder if it already has a manifest for the account. Otherwise, `adopted_user`
+        # would reuse that manifest's namespace, from which the account cannot be disabled.
         has_file = folder and folder.existing.find_object(Resource(refused.body))
         return adopted_user(servers, username, None if has_file else folder, trusted)
 
@@ -199,7 +214,8 @@ def _is_out(user: Resource) -> bool:
         raise RefusedError(f"spec.disabled of {user.key} was set back. Commit `disabled: true`")
     if reason in {Reason.DISABLED, Reason.DELETED_IN_LLDAP}:
         return True
-    # The operator takes access away before it looks at attributes, and reports the first failure.
+    # The operator locks the account out before it reconciles attributes, and Ready shows the first
+    # step that failed. So if the password is revoked, a later failure does not affect the lock-out.
     is_revoked = PasswordStatus(user.recorded).state == PasswordState.REVOKED
     if is_revoked and reason in {Reason.DEPENDENCY_NOT_READY, Reason.INVALID_SPEC}:
         return True

@@ -1,4 +1,4 @@
-"""`enable` ends lock-outs, and prints the new first passwords."""
+"""Implements `enable`, which enables disabled accounts and prints their new generated passwords."""
 
 import argparse
 from functools import partial
@@ -64,7 +64,8 @@ def _enable(servers: Servers, users: Users, files: Files, name: str) -> None:
     user = _unlock(users, user)
     lines = [f"{name} is enabled{', as a new account in lldap' if was_deleted else ''}."]
     lines += _describe_groups(user)
-    if not was_deleted:  # lldap deletes an account's refresh tokens together with the account.
+    # A recreated account needs no warning, because lldap deleted the old account's refresh tokens.
+    if not was_deleted:
         lines.append(describe_refresh_tokens(user))
     if is_file_unknown:
         lines.append(
@@ -79,7 +80,11 @@ def _enable(servers: Servers, users: Users, files: Files, name: str) -> None:
 
 
 def _settle_file(files: Files, user: Resource) -> None:
-    """Edit the file, and raise RefusedError as long as a sync would lock the account out again."""
+    """Remove spec.disabled from the LldapUser's manifest, if --output was given.
+
+    Raise RefusedError if the edit fails, or if Flux, Argo CD or Helm may still apply the old
+    manifest. Such a sync would lock the account out again and destroy its new password.
+    """
     refusal, tool = f"{lldap_name_of(user)} was not enabled", application_of(user.raw)
     try:
         is_unsynced = files.path and files.enable(user)
@@ -97,7 +102,12 @@ def _settle_file(files: Files, user: Resource) -> None:
 
 
 def _unlock(users: Users, user: Resource) -> Resource:
-    """Only `false` ends a former object's lock-out. Left there, it would conflict with a file."""
+    """Set spec.disabled to false, wait until the account is enabled, and then remove the field.
+
+    Removing the field alone is not enough, because a lock-out that was inherited from an earlier
+    LldapUser ends only with an explicit `false`. Leaving `false` in place would conflict with a
+    later apply of `disabled: true`, so the value stays only if the applied manifest has it.
+    """
     is_deleted = reason_of(user) == Reason.DELETED_IN_LLDAP
     is_declared = user.spec.get("disabled") is False and applies_disabled(user)
     user = users.patch(user, {"spec": {"disabled": False}})

@@ -1,7 +1,9 @@
-"""Writes a lock-out, or its end, into the folder of --output.
+"""Adds or removes spec.disabled in an LldapUser's manifest, in the folder given by --output.
 
-Flux and Argo CD skip an object that its file would not change. After `disable`, neither adding
-nor removing the field changes it, so an edit also changes an annotation to make them apply it.
+Flux and Argo CD skip a manifest if applying it would not change the live object. Once `disable` has
+patched spec.disabled in the cluster, neither adding the field to the manifest nor removing it would
+change the object. An edit therefore also changes the annotation `kubernetes.io/change-cause` where
+needed, so that these tools apply the manifest.
 """
 
 import sys
@@ -24,7 +26,7 @@ from controller.ownership.recyclestate import format_time
 
 
 class Files:
-    """The files of LldapUsers. Raises OutputError."""
+    """Edits the manifests of LldapUsers. Its methods raise OutputError if an edit is impossible."""
 
     def __init__(self, servers: Servers) -> None:
         self.path = servers.flags["output"]
@@ -32,7 +34,7 @@ class Files:
         self.cause = f"{servers.flags['command']}d at {format_time(servers.clock.now())}"
 
     def disable(self, user: Resource) -> None:
-        """Put `disabled: true` into the user's file."""
+        """Set `disabled: true` in the spec of the LldapUser's manifest."""
         written = self._find(user, "spec")
         spec, cause = written.body["spec"], cause_of(written.body)
         if may_be_skipped(user) and (not spec.get("disabled") or cause == cause_of(user.raw)):
@@ -40,13 +42,19 @@ class Files:
         self._edit(user, written, {**spec, "disabled": True}, cause)
 
     def enable(self, user: Resource) -> bool:
-        """Take `disabled` out of the user's file. Return whether a sync has yet to apply that."""
+        """Remove spec.disabled from the LldapUser's manifest.
+
+        Return whether the manifest has an edit that has not been applied to the cluster yet.
+        """
         written = self._find(user, "disabled")
         spec, cause = dict(written.body["spec"]), cause_of(written.body)
         is_applied = user.spec.get("disabled") and applies_disabled(user)
         is_synced = cause == cause_of(user.raw)
         if not spec.pop("disabled", None):
-            if not is_applied:  # With several sources, the annotation may be in any of them.
+            if not is_applied:
+                # If the change-cause annotation differs between the file and the cluster, a sync is
+                # pending. That does not follow if a kustomize patch or a second manifest also
+                # defines the object, because the annotation may come from there.
                 return not (is_synced or describe_other_sources(self._existing(user), written))
             if not application_of(user.raw) or (is_synced and cause.startswith("enabled at ")):
                 raise OutputError(f"the last apply had `disabled`, but {written.file.path} has not")
@@ -61,7 +69,11 @@ class Files:
         return self.folder_of(instance_of(user.raw)).existing
 
     def _find(self, user: Resource, field: str) -> ExistingManifest:
-        """Find the only source of a field. Even a file that needs no edit may be the wrong one."""
+        """Return the LldapUser's manifest, and raise OutputError if another file may set `field`.
+
+        This is checked even if the manifest needs no edit, because a kustomize patch or a second
+        manifest could override its value.
+        """
         existing = self._existing(user)
         if not (written := existing.find_object(user)):
             unread = list_names([f"{e.path} ({e.why})" for e in existing.find_unread(user.kind)])
@@ -87,7 +99,11 @@ class Files:
 
 
 def describe_other_namespace(folder: Folder, manifest: Manifest) -> str | None:
-    """Say why applying the folder would create a second object, in another namespace."""
+    """Return why applying the folder would put the LldapUser into another namespace, or None.
+
+    The account would then have two LldapUsers, because `disable` creates the object in the
+    manifest's own namespace.
+    """
     existing = folder.existing
     moved_to = existing.repository.namespace() if existing.repository else None
     if moved_to not in {None, manifest.namespace}:
@@ -99,9 +115,10 @@ def describe_other_namespace(folder: Folder, manifest: Manifest) -> str | None:
 
 
 def applied_name(folder: Folder, manifest: Manifest) -> str:
-    """Return the name that applying the folder gives the object, after namePrefix and nameSuffix.
+    """Return the name that the object gets from kustomize's namePrefix and nameSuffix.
 
-    If the object were created under another name, the next apply would add a second one.
+    If `disable` created the LldapUser under another name, the next apply of the folder would add a
+    second LldapUser. If there is no single valid name, warn and return the name in the manifest.
     """
     names = sorted(folder.applied_names(manifest))
     if len(names) == 1 and OBJECT_NAME.fullmatch(names[0]):
@@ -118,5 +135,9 @@ def applied_name(folder: Folder, manifest: Manifest) -> str:
 
 
 def may_be_skipped(user: Resource) -> bool:
-    """Tell whether Git may have `disabled: true` without the object showing that."""
+    """Return whether Flux, Argo CD or Helm manages the LldapUser but has not applied spec.disabled.
+
+    Such a tool may skip a manifest that only adds `disabled: true`, because the live object already
+    has that value.
+    """
     return bool(application_of(user.raw)) and not applies_disabled(user)

@@ -1,4 +1,4 @@
-"""Waits for a generated password that works, or says why the account has none."""
+"""Reads an account's generated password from its Secret, or explains why there is none."""
 
 import base64
 import datetime
@@ -38,12 +38,15 @@ _WHY_NONE: Final = {
 
 
 def wait_for_password(servers: Servers, users: Users, user: Resource) -> str:
-    """Return the generated password when it works. Raises RefusedError."""
+    """Wait until the operator has set and verified the generated password, and return it.
+
+    Raises RefusedError if the account has no such password, or after --timeout.
+    """
     return next(filter(None, (_tested_password(servers, each) for each in users.watch(user))))
 
 
 def require_enabled(user: Resource, now: datetime.datetime) -> None:
-    """Raise RefusedError if the account is to have no password."""
+    """Raise RefusedError if the account is disabled or expired."""
     require_unexpired(user, now)
     if user.spec.get("disabled") or reason_of(user) == Reason.DISABLED:
         enable = enable_command(user)
@@ -53,7 +56,10 @@ def require_enabled(user: Resource, now: datetime.datetime) -> None:
 
 
 def require_unexpired(user: Resource, now: datetime.datetime) -> None:
-    """Raise RefusedError after spec.expiresAt. No command guesses how long access should last."""
+    """Raise RefusedError if the LldapUser's spec.expiresAt has passed.
+
+    The commands do not extend spec.expiresAt, because they cannot know how long access should last.
+    """
     if has_expired(user, now):
         raise RefusedError(
             f"{lldap_name_of(user)} is locked out by spec.expiresAt of LldapUser {user.key}. Put a "
@@ -62,13 +68,13 @@ def require_unexpired(user: Resource, now: datetime.datetime) -> None:
 
 
 def has_own_password(user: Resource) -> bool:
-    """Tell whether the account is older than its object, and never got a password from it."""
+    """Return whether the account was adopted, and its password did not come from the operator."""
     is_unknown = PasswordStatus(user.recorded).state == PasswordState.UNKNOWN
     return is_unknown and user.recorded.get("origin") == Origin.ADOPTED
 
 
 def describe_policy(user: Resource) -> str:
-    """Say how the account gets a password under a policy other than GenerateOnce."""
+    """Return advice on how to get a password if spec.passwordPolicy is not GenerateOnce."""
     policy = user.spec.get("passwordPolicy")
     secret = f"{user.namespace}/{password_secret_ref(user.raw).get('name')}"
     match policy:
@@ -86,7 +92,7 @@ def describe_policy(user: Resource) -> str:
 
 
 def read_secret(servers: Servers, user: Resource) -> Resource | None:
-    """Return the Secret that the user names, if it exists."""
+    """Return the Secret that holds the LldapUser's password, or None if it does not exist."""
     rest = servers.rest
     found = Secrets(rest, Kube(rest)).read(user.namespace, password_secret_ref(user.raw)["name"])
     return None if found is None else Resource(found)
@@ -113,13 +119,16 @@ def _why_none(user: Resource, status: PasswordStatus) -> str:
 
 
 def advise_reset(user: Resource, why: str) -> str:
-    """Say why the account has no password to print, and name the command for a new one."""
+    """Return a message that says why no password can be printed, and suggests `reset-password`."""
     reset = command_for("reset-password", user)
     return f"{lldap_name_of(user)} {why}. For a new password, run {reset}"
 
 
 def _tested_password(servers: Servers, user: Resource) -> str:
-    """Return the password, or "" while the operator may still set or test it."""
+    """Return the generated password, or "" if the operator has yet to set or verify it.
+
+    Raises RefusedError if waiting longer would not produce a password.
+    """
     policy, status = user.spec.get("passwordPolicy"), PasswordStatus(user.recorded)
     require_enabled(user, servers.clock.now())
     if policy not in GENERATING:
@@ -135,7 +144,8 @@ def _tested_password(servers: Servers, user: Resource) -> str:
             return ""
         if status.state != PasswordState.INITIAL or not status.generated_secret:
             raise RefusedError(_why_none(user, status))
-    # A Secret is written before its password is set. The status names the version that was tested.
+    # The operator writes the Secret before it sets the password in lldap, so the password may not
+    # work yet. Return it only if the status names this version of the Secret as verified.
     secret = read_secret(servers, user)
     version = secret and {"uid": secret.uid, "resourceVersion": secret.resource_version}
     return password_in(secret, user) if status.hash and status.secret == version else ""

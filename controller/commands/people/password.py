@@ -1,4 +1,4 @@
-"""`password` prints generated passwords once the operator has tested them."""
+"""Implements `password`, which prints generated passwords once the operator has verified them."""
 
 import argparse
 

@@ -1,4 +1,4 @@
-"""`recreate` lets the operator create accounts again that somebody has deleted in lldap."""
+"""Implements `recreate`, which has the operator recreate accounts that were deleted in lldap."""
 
 import argparse
 

@@ -1,4 +1,7 @@
-"""`reset-password` replaces a person's password with a new first password."""
+"""Implements `reset-password`, which has the operator replace a person's password, and prints it.
+
+The command requests the reset by setting an annotation on the LldapUser.
+"""
 
 import argparse
 import secrets
@@ -51,12 +54,15 @@ def main(arguments: argparse.Namespace, servers: Servers) -> int:
     confirm(
         servers, f"destroys the password of {lldap_name_of(user)} (LldapUser {user.key})", notes
     )
-    # A value that was used before resets nothing, so the time alone would not do.
+    # The operator ignores an annotation value that it has seen before. The random suffix keeps two
+    # resets within the same second distinct.
     value = f"{format_time(servers.clock.now())}-{secrets.token_hex(3)}"
     user = users.patch(user, _annotation(value))
     try:
         user = next(each for each in users.watch(user) if _is_done(servers, each, value))
-    except BaseException:  # Ctrl-C too: otherwise the password would go when nobody expects it.
+    except BaseException:
+        # Withdraw the reset request on any failure, including Ctrl-C. Otherwise, the operator could
+        # replace the password later, when the person does not expect it.
         _withdraw(users, user)
         raise
     complain("The password was reset.")
@@ -69,7 +75,10 @@ def main(arguments: argparse.Namespace, servers: Servers) -> int:
 
 
 def _can_be_reset(servers: Servers, user: Resource) -> bool:
-    """Return False while the operator works on the object. Raises RefusedError."""
+    """Return whether the password can be reset now, or False while a reconcile is in progress.
+
+    Raises RefusedError if the LldapUser's spec or state does not allow a reset.
+    """
     require_enabled(user, servers.clock.now())
     if user.spec.get("passwordPolicy") not in SETTING_ONCE:
         raise RefusedError(describe_policy(user))
@@ -80,7 +89,11 @@ def _can_be_reset(servers: Servers, user: Resource) -> bool:
 
 
 def _check_secret(servers: Servers, user: Resource) -> None:
-    """Read the Secret first, so that nobody resets a password that they could not see."""
+    """Check that the password Secret is readable and usable, before the old password is destroyed.
+
+    Otherwise, a caller without permission to read the Secret could reset the password and then be
+    unable to see the new password.
+    """
     secret = read_secret(servers, user)
     label = f"Secret {user.namespace}/{password_secret_ref(user.raw)['name']}"
     if user.spec["passwordPolicy"] == PasswordPolicy.INITIAL_ONLY:
@@ -98,7 +111,9 @@ def _is_done(servers: Servers, user: Resource, value: str) -> bool:
     if status.done_reset == reset_digest(value):
         return True
     if is_passing(user) and reason_of(user) not in WORKING:
-        return False  # The reset may be half done, and the operator will finish it.
+        # Keep waiting during a temporary failure, such as an lldap outage. The reset may be half
+        # done, and the operator finishes it when the failure ends.
+        return False
     if _can_be_reset(servers, user) and status.observed_reset == reset_digest(value):
         raise RefusedError(describe_state(user))
     return False

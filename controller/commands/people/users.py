@@ -1,4 +1,4 @@
-"""Finds an LldapUser by its username, changes it, and waits for the operator's answer."""
+"""Finds an LldapUser by its username, changes it, and waits for the operator to reconcile it."""
 
 import sys
 import threading
@@ -33,25 +33,33 @@ from lldap import User
 from lldap.names import user_key
 
 POLL_SECONDS: Final = 0.5
-# Flux removes what kubectl has set, unless it was set under this name. Argo CD keeps it too.
+# Flux removes fields that were set with kubectl and are not in Git, but keeps the fields of this
+# field manager. Argo CD keeps them too. So a sync does not undo the patches of these commands.
 FIELD_MANAGER: Final = "flux-client-side-apply"
 
 WORKING: Final = frozenset({"", Reason.PENDING, Reason.PROGRESSING, Reason.DRIFTED})
-"""The reasons of an object that the operator has not finished with."""
+"""The reasons of the Ready condition while the operator is still reconciling the object.
+
+The empty string means that the operator has not seen the current spec yet.
+"""
 PASSING: Final = WORKING | {
     Reason.DEPENDENCY_NOT_READY,
     Reason.LLDAP_UNAVAILABLE,
-    Reason.FORBIDDEN,  # The Pod may not have the operator's new password yet.
+    # After the operator's lldap password is rotated, its Pod may still have the old password.
+    Reason.FORBIDDEN,
     Reason.KUBERNETES_UNAVAILABLE,
 }
-"""The reasons that may go away without a change of the object."""
+"""The reasons of the Ready condition that may be temporary, so that a command keeps waiting."""
 _WITHOUT_ACCOUNT: Final = frozenset(
     {Reason.CONFLICT, Reason.NOT_ADOPTED, Reason.PROTECTED_ACCOUNT, Reason.HELD_BY_OTHER_INSTANCE}
 )
 
 
 class NoObjectError(RefusedError):
-    """No LldapUser has the username. `account` is what lldap was seen to have."""
+    """No LldapUser has the requested username.
+
+    `account` is the lldap account of that name, or None if there is none or lldap cannot be read.
+    """
 
     def __init__(self, message: str, account: User | None) -> None:
         super().__init__(message)
@@ -59,7 +67,10 @@ class NoObjectError(RefusedError):
 
 
 class Users:
-    """The LldapUsers that the flags -n and --lldap-instance select. Raises ApiFailure."""
+    """Finds, patches and polls the LldapUsers that the flags -n and --lldap-instance select.
+
+    The methods raise ApiFailure if a request to the API server fails.
+    """
 
     def __init__(self, servers: Servers) -> None:
         self.accounts = Accounts(servers)
@@ -70,7 +81,10 @@ class Users:
         self._namespace: str | None = servers.flags.get("namespace")
 
     def all(self) -> list[Resource]:
-        """List all namespaces, or that of the context if the caller may not."""
+        """List the LldapUsers in the namespace given by -n, or else in all namespaces.
+
+        If the caller may not list all namespaces, use the namespace of the kubeconfig context.
+        """
         try:
             return self._list()
         except StatusError as error:
@@ -81,14 +95,19 @@ class Users:
         return self._list()
 
     def find(self, username: str) -> Resource:
-        """Return the object of an account. Raises RefusedError."""
+        """Return the LldapUser that has this username.
+
+        If several LldapUsers of one instance have the username, prefer the account's owner. Raises
+        NoObjectError if there is no match, and RefusedError if the match is ambiguous.
+        """
         key = user_key(username)
         try:
             users = self.all()
         except StatusError as error:
             if error.kind is not StatusKind.FORBIDDEN or not self._namespace:
                 raise
-            # A Role with resourceNames allows no list. Most objects are named after their account.
+            # A Role that is limited by resourceNames does not allow listing. Get the LldapUser by
+            # name instead, because most LldapUsers are named after their username.
             users = self._chosen([self._kube.get(LLDAP_USER.kind, self._namespace, key)])
         found = [each for each in users if lldap_name_of(each) == key]
         if not found:
@@ -105,7 +124,10 @@ class Users:
         return found[0]
 
     def patch(self, user: Resource, body: Object) -> Resource:
-        """Merge `body` into the object, unless another object has its name by now."""
+        """Apply `body` to the LldapUser as a merge patch, and return the updated object.
+
+        The patch includes the uid, so it fails if the object was deleted and created again.
+        """
         body = {**body, "metadata": {**body.get("metadata", {}), "uid": user.uid}}
         path = self._kube.path(LLDAP_USER.kind, user.namespace, user.name)
         return Resource(
@@ -113,7 +135,11 @@ class Users:
         )
 
     def create_disabled(self, body: Object) -> Resource:
-        """Create an object, and leave all fields but spec.disabled to whoever applies its file."""
+        """Create the LldapUser, and then give up ownership of all its fields except spec.disabled.
+
+        The tool that later applies the manifest can then change the other fields without a
+        conflict in managedFields.
+        """
         path = f"{GROUP_PATH}/namespaces/{body['metadata']['namespace']}/{LLDAP_USER.plural}"
         try:
             user = Resource(self._rest.post(path, body, query=[("fieldManager", FIELD_MANAGER)]))
@@ -134,11 +160,14 @@ class Users:
         return None
 
     def read(self, user: Resource) -> Resource:
-        """Return the object as it is now."""
+        """Read the current version of the LldapUser from the API server."""
         return Resource(self._kube.get(LLDAP_USER.kind, user.namespace, user.name))
 
     def watch(self, user: Resource) -> Iterator[Resource]:
-        """Yield the object again and again. Raises RefusedError when --timeout is over."""
+        """Yield `user`, and then poll the API server and yield the LldapUser after each read.
+
+        Raises RefusedError when --timeout has passed, or if the object is deleted or replaced.
+        """
         clock, seconds = self._servers.clock, self._servers.flags["timeout"]
         deadline, uid, pause = clock.monotonic() + seconds, user.uid, threading.Condition()
         while user.uid == uid:
@@ -168,7 +197,8 @@ class Users:
     def _chosen(self, objects: Iterable[Object]) -> list[Resource]:
         users = [Resource(each) for each in objects if self._instance in {None, instance_of(each)}]
         for each in users:
-            each.spec.pop("attributes", None)  # Pictures would fill the memory.
+            # Drop spec.attributes to save memory, because it can contain large photos.
+            each.spec.pop("attributes", None)
         return users
 
     def _describe_unknown(self, username: str, users: list[Resource], account: User | None) -> str:
@@ -190,31 +220,34 @@ class Users:
 
 
 def reason_of(user: Resource) -> str:
-    """Return the reason of Ready, or "" if the operator has not seen the present spec."""
+    """Return the Ready condition's reason, or "" if the operator has not seen the current spec."""
     ready = ready_of(user.recorded)
     is_current = ready.get("observedGeneration", user.generation) == user.generation
     return str(ready.get("reason", "")) if is_current else ""
 
 
 def is_passing(user: Resource) -> bool:
-    """Tell whether waiting can help. It gives the operator no permission to write a Secret."""
+    """Return whether the reason of the Ready condition may be temporary, so that waiting can help.
+
+    Forbidden does not count as temporary if the operator lacks the permission to write a Secret.
+    """
     is_refused = reason_of(user) == Reason.FORBIDDEN and SECRET_REFUSED in describe_state(user)
     return reason_of(user) in PASSING and not is_refused
 
 
 def has_account(user: Resource) -> bool:
-    """Tell whether the status says that the account is this object's."""
+    """Return whether the LldapUser's status shows that it owns an account in lldap."""
     return bool(user.recorded.get("uuid")) and reason_of(user) != Reason.CONFLICT
 
 
 def describe_state(user: Resource) -> str:
-    """Quote the Ready condition."""
+    """Return a sentence with the reason and the message of the LldapUser's Ready condition."""
     ready = ready_of(user.recorded)
     return f"LldapUser {user.key} says {ready.get('reason')}: {ready.get('message')}"
 
 
 def describe_refresh_tokens(user: Resource) -> str:
-    """Warn that earlier logins to the account still work, and name the steps that end them.
+    """Return a warning that browsers which logged in to the account earlier still have access.
 
     lldap's login page uses a browser's refresh token without asking for the password. Neither a new
     password nor a lock-out revokes that token, and lldap's API has no call that does.
@@ -227,7 +260,7 @@ def describe_refresh_tokens(user: Resource) -> str:
 
 
 def require_active(user: Resource) -> None:
-    """Raise RefusedError if the operator does not follow the object now."""
+    """Raise RefusedError if the LldapUser is being deleted, is paused, or is in dry-run mode."""
     if user.deleting:
         raise RefusedError(f"LldapUser {user.key} is being deleted. Apply it again when it is gone")
     for annotation in (PAUSED_ANNOTATION, DRY_RUN_ANNOTATION):
@@ -241,14 +274,21 @@ def require_active(user: Resource) -> None:
 
 
 def require_account(user: Resource, outcome: str) -> None:
-    """Raise RefusedError if a change of the object would not reach the account."""
+    """Raise RefusedError if editing the LldapUser would have no effect on the lldap account.
+
+    That is the case if the object is being deleted, is paused or in dry-run mode, or does not own
+    the account. `outcome` is a word for the error message, such as "disabled".
+    """
     require_active(user)
     if reason_of(user) in _WITHOUT_ACCOUNT:
         raise RefusedError(f"{lldap_name_of(user)} was not {outcome}. {describe_state(user)}")
 
 
 def confirm(servers: Servers, what: str, notes: Iterable[str] = ()) -> None:
-    """Name the context and what is about to happen, and ask unless --yes. Raises RefusedError."""
+    """Print the kubeconfig context and the planned action, and ask for confirmation.
+
+    --yes skips the question. Raises RefusedError if the caller declines or has no terminal.
+    """
     for line in (f"In {servers.describe_context()}, this {what}.", *notes):
         complain(printable(line))
     if servers.flags["yes"]:
@@ -264,6 +304,9 @@ def confirm(servers: Servers, what: str, notes: Iterable[str] = ()) -> None:
 
 
 def ask_to_recreate(users: Users, user: Resource) -> Resource:
-    """Let the operator create the account that the status names."""
+    """Annotate the LldapUser so that the operator recreates its account, which lldap has lost.
+
+    The annotation holds the deleted account's uuid, so it does not apply to a later deletion.
+    """
     annotations = {RECREATE_ANNOTATION: user.recorded["uuid"]}
     return users.patch(user, {"metadata": {"annotations": annotations}})
