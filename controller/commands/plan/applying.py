@@ -1,7 +1,9 @@
 """Computes what an object in the cluster becomes when a tool applies its manifest.
 
-If managedFields leaves a doubt about the tool or its last manifest, each possibility is computed.
-A field on which they disagree keeps its present value, and is reported as unknown.
+kubectl, Flux and Helm differ in how they treat a field that the manifest does not mention. The
+object's managedFields usually shows which tool applied it last. If several results are possible,
+all of them are computed. A field that differs between the results keeps its current value, and the
+plan reports it as unknown.
 """
 
 from collections.abc import Iterator, Sequence
@@ -31,26 +33,31 @@ from controller.harness import Object, Resource
 from controller.kubernetes.resource import instance_of
 
 _METADATA: Final = ("labels", "annotations")
-# These act when their value changes. Removing them does nothing, so it needs no remark.
+# These annotations trigger an action when they get a new value. Removing them has no effect, so the
+# plan does not need to predict whether a tool would remove them.
 _TRIGGERS: Final = (RECONCILE_AT_ANNOTATION, RESET_PASSWORD_ANNOTATION)
 _ASK_BEFORE_FORCING: Final = ("kubectl", "helm")
 
 
 @dataclass(frozen=True, slots=True)
 class Applied:
-    """An object after its manifest is applied, with lists of the paths that need a remark."""
+    """An object after its manifest is applied, and the field paths that the plan warns about."""
 
     object: Object
     uncertain: list[str] = field(default_factory=list)
-    """The fields that applying may or may not change."""
+    """The fields whose new value cannot be predicted, because it depends on the applying tool."""
     undone: list[str] = field(default_factory=list)
-    """The fields that were set with kubectl, and that Flux takes back."""
+    """The fields that were set with kubectl, and that Flux would overwrite or remove."""
     conflicts: list[str] = field(default_factory=list)
     """The fields for which server-side apply fails without --force-conflicts."""
 
 
 def apply_manifest(kind: Kind, manifest: Object, live: Object | None) -> Applied:
-    """Apply a manifest as the tool does that applied it before. Raises InvalidSpec."""
+    """Predict the result of applying `manifest` with the tool that applied the object before.
+
+    `live` is the object in the cluster, or None if it does not exist yet. Raises InvalidSpec if the
+    resulting spec is invalid.
+    """
     if live is None:
         return Applied({**manifest, "spec": read_object(kind.spec, manifest["spec"], "spec")})
     appliers, now = likeliest_appliers(live, manifest), _essence(kind, live, strict=False)
@@ -68,7 +75,7 @@ def apply_manifest(kind: Kind, manifest: Object, live: Object | None) -> Applied
 
 
 def refused_changes(kind: Kind, old: Object, new: Object) -> Iterator[tuple[str, str]]:
-    """Yield the fields that the API server does not let change, and what to do instead."""
+    """Yield the path and an error message for each change that the API server would refuse."""
     for each in kind.spec.fields:
         if each.immutable and old["spec"].get(each.name) != new["spec"].get(each.name):
             yield f"spec.{each.name}", f"it cannot be changed: {each.immutable}"
@@ -78,7 +85,7 @@ def refused_changes(kind: Kind, old: Object, new: Object) -> Iterator[tuple[str,
 
 
 def _outcomes(applier: Applier, manifest: Object, live: Object) -> Iterator[Object]:
-    """Yield what one tool may make of the object."""
+    """Yield each possible result of applying `manifest` to the `live` object with one tool."""
     others = [each for each in field_managers(live) if each is not applier.entry]
     match applier.method:
         case Method.CLIENT_SIDE:
@@ -92,8 +99,10 @@ def _outcomes(applier: Applier, manifest: Object, live: Object) -> Iterator[Obje
                 others = [each for each in others if not is_taken_over_by_flux(each)]
             yield _server_side(manifest, live, others)
         case Method.HELM_3:
-            # Helm 3 sends the difference between its last manifest and this one. Whether that
-            # touches a field that somebody else has set since cannot be seen in the object.
+            # Helm 3 sends only the difference between its previous manifest and the new manifest.
+            # The object does not record the previous manifest, so yield two possible results. In
+            # the first, the object equals the new manifest. In the second, the fields of other
+            # field managers keep their values.
             yield manifest
             own = fields_of(applier.entry or {})
             for each in others:
@@ -113,7 +122,10 @@ def _server_side(manifest: Object, live: Object, others: Sequence[Object]) -> Ob
 
 
 def _with_owned(wanted: Any, live: Any, owned: Object) -> Any:  # noqa: ANN401 - any part of an object
-    """Add to `wanted` those parts of `live` that it lacks and another manager owns."""
+    """Return `wanted` plus the fields of `live` that it omits and another field manager owns.
+
+    Server-side apply keeps such fields. `owned` is the other manager's field set in managedFields.
+    """
     if isinstance(live, dict) and owned:
         merged = dict(wanted or {})
         for name in live:
@@ -127,22 +139,32 @@ def _with_owned(wanted: Any, live: Any, owned: Object) -> Any:  # noqa: ANN401 -
 
 
 def _with_untouched(wanted: Any, live: Any, theirs: Object, own: Object) -> Any:  # noqa: ANN401 - any part of an object
-    """Put the present value into each field that another manager has set."""
+    """Return `wanted` with the value from `live` in each field that another field manager owns.
+
+    `theirs` is the other manager's field set in managedFields, and `own` is Helm's field set.
+    """
     if isinstance(live, dict):
         merged = dict(wanted or {})
         for name in (name for name in live if f"f:{name}" in theirs):
             parts = theirs[f"f:{name}"], mapping_in(own, f"f:{name}")
             merged[name] = _with_untouched(merged.get(name), live[name], *parts)
         return merged
-    # A list that has lost one of Helm's own entries has changed, and is sent whole.
+    # If the new manifest omits a list item that Helm owns, the list must have changed since the
+    # previous release. Helm then sends the whole list, which replaces the live list.
     is_sent = isinstance(live, list) and owned_entries(own).difference(map(entry_key, wanted or ()))
     return wanted if is_sent else live
 
 
 def _three_way(before: Object, wanted: Object, live: Object) -> Object:
-    """Remove what the last manifest had and this one lacks, whoever owns it, and set the rest."""
+    """Return the result of the three-way merge that client-side `kubectl apply` does.
+
+    A field that is in the last applied manifest (`before`) but not in the new manifest (`wanted`)
+    is removed from `live`, regardless of its field manager. The fields of `wanted` are then set.
+    """
     merged = {name: value for name, value in live.items() if name in wanted or name not in before}
-    for name in before.keys() & _METADATA - wanted.keys():  # kubectl keeps its own annotation.
+    # If the new manifest omits all labels or all annotations, remove only the keys that the last
+    # manifest had. For example, kubectl's last-applied-configuration annotation stays.
+    for name in before.keys() & _METADATA - wanted.keys():
         merged[name] = _three_way(mapping_in(before, name), {}, mapping_in(live, name))
     for name, value in wanted.items():
         is_mapping = isinstance(value, dict)
@@ -152,7 +174,10 @@ def _three_way(before: Object, wanted: Object, live: Object) -> Object:
 
 
 def _essence(kind: Kind, obj: Object, *, strict: bool) -> Object:
-    """Keep what the operator reads, with defaults. If `strict`, raises InvalidSpec."""
+    """Reduce an object to its spec and the labels and annotations that configure the operator.
+
+    If `strict` is true, fill in the spec's defaults, and raise InvalidSpec for an invalid spec.
+    """
     metadata = {
         name: {k: v for k, v in mapping_in(obj["metadata"], name).items() if _is_setting(k)}
         for name in _METADATA
@@ -167,7 +192,10 @@ def _is_setting(key: str) -> bool:
 
 
 def _agreed(live: Any, outcomes: Sequence[Any], path: str, uncertain: list[str]) -> Any:  # noqa: ANN401 - any part of an object
-    """Return `live` with the changes that all outcomes make, and note the paths of the others."""
+    """Return `live` with the changes on which all possible `outcomes` agree.
+
+    A field on which the outcomes disagree keeps its live value. Its path is added to `uncertain`.
+    """
     first = outcomes[0]
     if all(each == first for each in outcomes):
         return first
@@ -198,7 +226,9 @@ def _combined(live: Object, manifest: Object, agreed: Object, now: Object) -> Ob
         others = {key: value for key, value in both.items() if not _is_setting(key)}
         if merged := others | agreed["metadata"][name]:
             metadata[name] = merged
-    spec = live["spec"] if agreed["spec"] == now["spec"] else agreed["spec"]  # Nulls are no change.
+    # If the spec is unchanged, keep the live spec exactly as it is. It may contain null values,
+    # and dropping them would look like a change.
+    spec = live["spec"] if agreed["spec"] == now["spec"] else agreed["spec"]
     return {**live, "metadata": metadata, "spec": spec}
 
 
@@ -218,7 +248,10 @@ def _add_remarks(applied: Applied, applier: Applier, manifest: Object, live: Obj
 
 
 def _changed_fields(entry: Object, live: Object, new: Object) -> Iterator[tuple[str, ...]]:
-    """Yield the fields of a manager that applying changes."""
+    """Yield the path of each field that the managedFields `entry` owns and that `new` changes.
+
+    Adding items to a list does not count as a change.
+    """
     for way in (("spec",), *(("metadata", name) for name in _METADATA)):
         owned = _part(fields_of(entry), [f"f:{step}" for step in way])
         for name, value in _part(live, way).items():

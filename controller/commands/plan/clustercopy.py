@@ -1,4 +1,4 @@
-"""A copy of the cluster's objects in memory, which answers the operator's requests."""
+"""An in-memory copy of the cluster's objects, which acts as the API server during a plan."""
 
 import uuid
 from collections import defaultdict
@@ -20,32 +20,41 @@ _KINDS: Final = {kind.plural: kind.kind for kind in KINDS} | {"secrets": SECRET}
 
 
 class ClusterCopy:
-    """A Transport with finalizers and background deletion, and without admission.
+    """A fake API server in memory, which the simulated operator uses as its HTTP transport.
 
-    The operator is its only writer and sees each change at once, so no precondition can fail.
-    It is not thread-safe.
+    It supports finalizers and the garbage collection of dependents, but has no admission control.
+    It does not check preconditions such as resourceVersion, because the operator is the only writer
+    during the simulation and sees each change at once. It is not thread-safe.
     """
 
     def __init__(self, clock: Clock, read_secret: Callable[[str], Object | None]) -> None:
-        """`read_secret` gives the values of a Secret of which only metadata was loaded."""
+        """Create an empty copy of the cluster.
+
+        Secrets are loaded without their data. When the data is needed, `read_secret` is called with
+        `namespace/name` to fetch the whole Secret.
+        """
         self.objects: dict[str, dict[str, Object]] = {kind: {} for kind in _KINDS.values()}
         self.writes = 0
         self.may_create_secrets: Callable[[str], bool] = lambda _namespace: True
         self.has_refused_secret = False
         self._clock = clock
         self._read_secret = read_secret
-        self._dependents: dict[str, set[tuple[str, str]]] = defaultdict(set)  # by the owner's uid
+        # This maps an owner's uid to the kind and key of each object that references the owner.
+        self._dependents: dict[str, set[tuple[str, str]]] = defaultdict(set)
         self._notify: Callable[[str, str, Object | None], None] = lambda *_: None
 
     def watch(self, notify: Callable[[str, str, Object | None], None]) -> None:
-        """Tell kind, key and state of every object, now and when it changes; None if it goes."""
+        """Call `notify(kind, key, obj)` for every stored object now, and for each later change.
+
+        `obj` is None when the object has been removed.
+        """
         self._notify = notify
         for kind, objects in self.objects.items():
             for key, obj in objects.items():
                 notify(kind, key, obj)
 
     def load(self, obj: Object) -> None:
-        """Keep an object as it is."""
+        """Store an object without updating its metadata or counting a write."""
         kind, key = obj["kind"], key_of(obj)
         self.objects[kind][key] = obj
         for owner in obj["metadata"].get("ownerReferences") or ():
@@ -53,13 +62,19 @@ class ClusterCopy:
         self._notify(kind, key, obj)
 
     def get(self, kind: str, key: str) -> Object | None:
-        """Return the whole object, and read the values of a Secret if it has none yet."""
+        """Return the object, or None if it does not exist.
+
+        A Secret that was loaded without its data is fetched from the real cluster.
+        """
         found = self.objects[kind].get(key)
         is_partial = found is not None and kind == SECRET and "data" not in found
         return self._read_secret(key) if is_partial else found
 
     def put(self, obj: Object) -> Object:
-        """Create or replace an object; returns it as it is stored."""
+        """Create or replace an object, and return it with its updated metadata.
+
+        An object that has a deletionTimestamp and no finalizers is removed.
+        """
         kind, key = obj["kind"], key_of(obj)
         old = self.objects[kind].get(key)
         if obj == old:
@@ -77,7 +92,7 @@ class ClusterCopy:
         return stored
 
     def delete(self, obj: Object) -> Object:
-        """Delete an object, or begin to if it has finalizers."""
+        """Delete an object. If it has finalizers, only set its deletionTimestamp."""
         return self.put({**obj, "metadata": {"deletionTimestamp": self._now(), **obj["metadata"]}})
 
     def _remove(self, kind: str, key: str) -> None:
@@ -93,7 +108,7 @@ class ClusterCopy:
     def _now(self) -> str:
         return self._clock.now().strftime("%Y-%m-%dT%H:%M:%SZ")
 
-    # --- Transport -------------------------------------------------------------------------
+    # The next two methods implement the Transport protocol, which the operator's RestClient calls.
 
     def request(
         self,
@@ -105,14 +120,16 @@ class ClusterCopy:
         body: bytes | None = None,
         **_: object,
     ) -> RawResponse:
-        """Answer a request of the operator as the API server would."""
+        """Handle an HTTP request of the simulated operator as the API server would."""
         namespace, plural, name, part, *_rest = [
             *path.partition("/namespaces/")[2].split("/"),
             "",
             "",
             "",
         ]
-        if plural not in _KINDS:  # the operator's namespace or a CRD: a plan is no uninstall
+        if plural not in _KINDS:
+            # The operator reads its Namespace and its CRDs to detect that it is being uninstalled.
+            # Respond with an object that is not being deleted.
             return _answer({"metadata": {"name": path.rpartition("/")[2]}})
         kind, sent = _KINDS[plural], orjson.loads(body or b"null")
         if method == "POST":
@@ -131,7 +148,10 @@ class ClusterCopy:
         return _answer(self.delete(old) if method == "DELETE" else old)
 
     def stream(self, path: str, **_: object) -> NoReturn:
-        """Refuse a watch. No reflector runs, because `watch` fills the informers' stores."""
+        """Raise NotImplementedError, because the simulation sends no watch requests.
+
+        The informer caches are filled through the callback of `ClusterCopy.watch` instead.
+        """
         raise NotImplementedError(path)
 
     def _create(self, obj: Object, *, dry_run: bool = False) -> RawResponse:

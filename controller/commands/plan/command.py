@@ -1,4 +1,4 @@
-"""The command: its streams and exit codes."""
+"""The entry point of `plan`, which reads the manifests, prints the plan and sets the exit code."""
 
 import argparse
 import logging
@@ -41,8 +41,10 @@ _LOG = logging.getLogger("controller.commands.plan")
 
 
 def main(arguments: argparse.Namespace, servers: Servers) -> int:
-    """Run the command on the standard streams."""
-    with suppress(ConfigError):  # `plan` reports this when it connects, in its own format.
+    """Run `plan` with stdin, stdout and stderr, and return the exit code."""
+    # A ConfigError is raised again when `run_plan` connects to the servers. It is reported then, in
+    # the output format that the user has chosen.
+    with suppress(ConfigError):
         arguments.context_namespace = servers.context and servers.context.namespace
     colours = colour.PLAN if arguments.output == "text" else {}
     painted = colour.coloured(say, colours, sys.stdout, os.environ)
@@ -56,7 +58,10 @@ def run_plan(
     say: Callable[[str], None],
     complain: Callable[[str], None],
 ) -> int:
-    """Run the command and return its exit code."""
+    """Make and print the plan, and return the exit code.
+
+    `say` prints the plan, and `complain` prints errors and warnings about the manifests.
+    """
     findings, errors, plan = Findings(), [], None
     try:
         plan = _check_and_plan(arguments, connecting, stdin, findings)
@@ -66,10 +71,10 @@ def run_plan(
         errors.append(printable(_explain_failed_read(error)))
     except UnsettledError:
         errors.append(f"the changes do not end within {MAX_ROUNDS} rounds: plan fewer at a time")
-    except Exception:  # noqa: BLE001 - Python's own exit code, 1, would mean changes
+    except Exception:  # noqa: BLE001 - a crash would exit with 1, which means "changes"
         _LOG.exception("the plan failed")
         errors.append("plan failed with an internal error: standard error has the traceback")
-    # The plan says in its own words what could not be checked.
+    # Skip the "not checked" findings, because the plan has its own `unknown:` lines for such cases.
     remarks = [str(each) for each in findings.all() if each.level is not Level.NOT_CHECKED]
     for line in (*errors, *remarks):
         complain(line)
@@ -112,7 +117,10 @@ def _check_and_plan(
 
 @contextmanager
 def _only_errors_logged() -> Iterator[None]:
-    """Silence the operator, which would log as done what is only planned."""
+    """Suppress log messages below the level ERROR inside the `with` block.
+
+    Otherwise the simulated operator would log its changes as if it had made them in the real lldap.
+    """
     logging.disable(logging.WARNING)
     try:
         yield

@@ -1,4 +1,8 @@
-"""A plan as text, JSON or Markdown. Whatever a name holds, it stays text."""
+"""Formats a plan as text, JSON or Markdown.
+
+Names and values come from manifests and from lldap. They are escaped or put into a code block, so
+that they cannot inject terminal control codes or Markdown.
+"""
 
 import json
 import re
@@ -10,11 +14,14 @@ from controller.commands.plan.renames import FormerGroupName
 from controller.commands.plan.result import Action, Blocked, Entry, GroupChange, Plan
 from controller.commands.terminal.text import counted, padded, printable, quoted, width
 
-MAX_COMMENT_CHARACTERS: Final = 60_000  # GitHub refuses a comment of more than 65,536.
-MAX_LINE_CHARACTERS: Final = 1_000  # of a comment that is too long
+# The Markdown output is meant for a pull request comment, which GitHub limits to 65,536 characters.
+MAX_COMMENT_CHARACTERS: Final = 60_000
+# If the Markdown output exceeds MAX_COMMENT_CHARACTERS, each line is first cut to this length.
+MAX_LINE_CHARACTERS: Final = 1_000
 
 _GRAVE: Final = ("- ", "! ", "may be deleted: ")
-# Lines are kept in this order. Those that begin otherwise are errors, and come first.
+# If the Markdown output is too long, lines are kept by their prefix, in this order of priority.
+# A line with none of these prefixes is an error message, and has the highest priority.
 _KEPT_FIRST: Final = (*_GRAVE, "~ ", "blocked: ", "unknown: ", "warning: ", "+ ", "still blocked: ")
 _SIGNS: Final = {Action.CREATE: "+", Action.CHANGE: "~", Action.DELETE: "-"}
 _PLAIN: Final = re.compile(r"[\w@.:+*/-]+")
@@ -32,7 +39,10 @@ def as_markdown(plan: Plan) -> str:
 
 
 def format_errors(output: str, errors: Sequence[str]) -> str | None:
-    """Format why there is no plan. Text needs nothing: standard error is on the same screen."""
+    """Format the errors that prevented a plan as JSON or Markdown.
+
+    Return None for text output, because the user already sees the errors on stderr.
+    """
     if output == "json":
         return json.dumps({"errors": errors}, indent=2)
     lines = (line for error in errors for line in error.splitlines())
@@ -40,7 +50,10 @@ def format_errors(output: str, errors: Sequence[str]) -> str | None:
 
 
 def _comment(headline: str, lines: Iterable[str]) -> str:
-    """Put the lines into a code block, where nothing becomes a link, a mention or HTML."""
+    """Return a Markdown comment that has the headline, followed by the lines in a code block.
+
+    The code block prevents names from being rendered as links, @-mentions or HTML.
+    """
     text = "\n".join(_shortened(list(map(printable, lines))))
     fence = "`" * (max(map(len, re.findall("``+", text)), default=2) + 1)
     block = f"\n\n{fence}diff\n{text}\n{fence}" if text else ""
@@ -48,7 +61,11 @@ def _comment(headline: str, lines: Iterable[str]) -> str:
 
 
 def _shortened(lines: list[str]) -> list[str]:
-    """Leave out lines that do not fit into a comment; deletions and `!` lines go last."""
+    """Shorten and drop lines until they fit into a pull request comment.
+
+    Errors, deletions and privileged changes are the last lines to be dropped. A final line says how
+    many lines are missing.
+    """
     if sum(len(line) + 1 for line in lines) <= MAX_COMMENT_CHARACTERS:
         return lines
     lines = [
@@ -101,7 +118,10 @@ def _lines(plan: Plan) -> Iterator[str]:
 
 
 def _blocked_lines(blocked: Iterable[Blocked]) -> Iterator[str]:
-    """Yield a line for each object, but only one for all users of a renamed group."""
+    """Yield a line for each blocked object.
+
+    LldapUsers that still list the same renamed group under its former name share one line.
+    """
     lines: dict[object, list[Blocked]] = {}
     for index, each in enumerate(blocked):
         key = (each.message, each.new) if isinstance(each, FormerGroupName) else index

@@ -1,4 +1,7 @@
-"""A client and passwords that change a copy of lldap in memory."""
+"""Replacements for the lldap client and the password client that write to an in-memory copy.
+
+The simulated operator uses them during a plan, so that the real lldap is not changed.
+"""
 
 import itertools
 import uuid
@@ -34,14 +37,16 @@ _PASSWORD_DATE = "password_modified_date"  # noqa: S105 - the name of an attribu
 
 
 def snapshot_of(directory: Directory) -> Snapshot:
-    """Return the directory with its indexes."""
+    """Return an indexed snapshot of the users, groups and schema in `directory`."""
     return Snapshot.of(directory, lambda _attributes: None)
 
 
 class LldapCopy(Client):
-    """Answers from `snapshot`, and refuses what lldap's database does. It is not thread-safe.
+    """An lldap client that reads and writes `snapshot`, an in-memory copy of lldap.
 
-    A call that it does not override goes to `session`, which must refuse writes.
+    Like lldap, it refuses a duplicate e-mail address, group name or attribute name. A request that
+    this class does not override goes to the real lldap through `session`, so that session must
+    refuse writes. The class is not thread-safe.
     """
 
     def __init__(self, session: Session, directory: Directory, clock: Clock) -> None:
@@ -49,7 +54,8 @@ class LldapCopy(Client):
         self.snapshot = snapshot_of(directory)
         self.writes = 0
         self._clock = clock
-        # Far from lldap's own: a status or a grant may still name a group that is deleted.
+        # Give new groups ids far above the real ids. An object's status or an account's record of
+        # grants may still hold the id of a deleted group, and must not match a new group.
         self._group_ids = itertools.count(2**30)
 
     def read_directory(self, _known: Iterable[str] = ()) -> Directory:
@@ -104,7 +110,7 @@ class LldapCopy(Client):
         self._put_user(replace(user, attributes=attributes, **given))
 
     def record_new_password(self, user_id: str) -> None:
-        """Move the account's dates, as a registration does."""
+        """Update the account's modification dates, as lldap does when a password is set."""
         self.update_user(user_id, insert=self._dates(Target.USER, _PASSWORD_DATE))
 
     def delete_user(self, user_id: str) -> None:
@@ -178,7 +184,7 @@ class LldapCopy(Client):
         return {**kept, **inserted, **self._dates(target, "modified_date")}
 
     def _dates(self, target: Target, name: str) -> Attributes:
-        """Return the present time as that attribute, if this version of lldap has it."""
+        """Return the attribute `name` set to the current time, or {} if lldap's schema lacks it."""
         return {name: (self._now(),)} if name in self.snapshot.schemas[target] else {}
 
     def _now(self) -> str:
@@ -192,40 +198,56 @@ def _existing(found: _T | None) -> _T:
 
 
 class PasswordsCopy(Passwords):
-    """Remembers the passwords that would be set. `real` checks the others, and changes nothing."""
+    """A password client that stores new passwords in memory instead of setting them in lldap.
+
+    If the simulation has not set an account's password, the client `real` verifies the password
+    against the real lldap.
+    """
 
     def __init__(self, real: Passwords, lldap: LldapCopy) -> None:
         self._real = real
         self._lldap = lldap
-        self._passwords: dict[str, bytes] = {}  # by the account's uuid
+        # This maps an account's uuid to the password that the simulation has set.
+        self._passwords: dict[str, bytes] = {}
 
     def was_set(self, user: User) -> bool:
-        """Return whether the account would get a password."""
+        """Return whether the simulated operator has set a password for the account."""
         return user.uuid in self._passwords
 
     def set_password(
         self, username: str, password: bytes, *, registered: Callable[[], None] = lambda: None
     ) -> Version:
-        """Remember the password, and move the account's dates."""
+        """Store the password in memory, and update the account's modification dates."""
         self._passwords[self._lldap.user(username).uuid] = password
         self._lldap.record_new_password(username)
         registered()
         return next(iter(Version))
 
     def has_password(self, username: str, password: bytes) -> bool:
-        """Compare with the remembered password, or else ask the real lldap."""
+        """Return whether `password` is the account's password.
+
+        Use the password that the simulation has set, or else verify against the real lldap.
+        STAND_IN, the placeholder for a password that the plan cannot read, always matches.
+        """
         if password == STAND_IN:
             return True
         known = self._passwords.get(self._lldap.user(username).uuid)
         return self._real.has_password(username, password) if known is None else known == password
 
     def is_misregistered(self, username: str, password: bytes) -> bool:
-        """Ask the real lldap, unless the password was set in the copy."""
+        """Return the result of `Passwords.is_misregistered` for the account in the real lldap.
+
+        Return False without a request if the simulation has set the account's password, or if
+        `password` is the placeholder STAND_IN.
+        """
         is_new = self.was_set(self._lldap.user(username))
         return (
             not is_new and password != STAND_IN and self._real.is_misregistered(username, password)
         )
 
     def end_sessions(self, user_id: str, password: bytes) -> bool:
-        """Return whether the sessions could be ended, which needs the right password."""
+        """Return whether the account's sessions could be ended, without ending them.
+
+        Ending the sessions requires a login, so it succeeds only with the correct password.
+        """
         return self.has_password(user_id, password)

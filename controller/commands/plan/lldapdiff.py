@@ -1,4 +1,7 @@
-"""How two states of lldap differ, in terms of people."""
+"""Compares lldap before and after the simulation, and describes the differences for the plan.
+
+Changes to the operator's own attributes appear as steps such as "adopt" or "restore".
+"""
 
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
@@ -25,7 +28,10 @@ _E = TypeVar("_E", User, Group)
 def diff_lldap(
     before: Snapshot, after: Snapshot, sets_password: Callable[[User], bool], delay: float
 ) -> Iterator[Entry]:
-    """Yield an entry for each user, group and attribute; it is empty if nothing differs."""
+    """Yield a plan entry for each user and group, and for each created or deleted attribute.
+
+    The entry of an unchanged user or group is empty. `delay` is the deletion delay in seconds.
+    """
     members = Counter(key for each in before.group_ids_by_user.values() for key in each)
     for old, new in _pairs(before.users.values(), after.users.values()):
         if new is not None and not recycle_state(new):
@@ -43,7 +49,7 @@ def diff_lldap(
 
 
 def _removal(word: str, old: _E, new: _E | None, members: int, delay: float) -> Entry:
-    """Return the entry of a user or group that ends up deleted or in the recycle bin."""
+    """Return the plan entry for a user or group that ends up deleted or in the recycle bin."""
     state = recycle_state(old)
     name = state.name if state else old.id if isinstance(old, User) else old.display_name
     if new is None:
@@ -69,7 +75,10 @@ def _diff_schemas(before: Snapshot, after: Snapshot) -> Iterator[Entry]:
 
 
 def _pairs(before: Iterable[_E], after: Iterable[_E]) -> list[tuple[_E | None, _E | None]]:
-    """Pair the old and the new entries. One that is deleted and created again gives two pairs."""
+    """Return an `(old, new)` pair for each account or group, with None where it does not exist.
+
+    An account or group that is deleted and created again has a new uuid, so it gives two pairs.
+    """
     old, new = ({(each.id, each.uuid): each for each in side} for side in (before, after))
     return [(old.get(key), new.get(key)) for key in old | new]
 
@@ -124,7 +133,10 @@ def _owner_steps(old: _E, new: _E) -> list[str]:
 
 
 def _attribute_steps(old: _E, new: _E, target: Target) -> Iterator[str]:
-    """Name the changed attributes, but no value: it may be a picture or a password hash."""
+    """Yield a "set attribute" or "remove attribute" step for each changed attribute.
+
+    The values are not shown, because a value may be an image or a password hash.
+    """
     names = {*old.attributes, *new.attributes} - {
         *OPERATOR_ATTRIBUTES,
         *READ_ONLY_ATTRIBUTES[target],
@@ -151,7 +163,10 @@ def _groups_of(snapshot: Snapshot, user: User | None) -> dict[int, GroupChange]:
 
 
 def _is_hidden(group: Group) -> bool:
-    """Return whether the recycle bin has renamed the group, so that no application finds it."""
+    """Return whether the group is in the recycle bin and has already been renamed.
+
+    Applications no longer find the group by its name, so the plan treats its members as removed.
+    """
     state = recycle_state(group)
     return state is not None and state.is_locked_out
 

@@ -1,4 +1,4 @@
-"""Finds two losses that would otherwise hide in a plan: the last admin, and a generated Secret."""
+"""Adds two easily missed consequences to a plan: losing the last admin, and deleting a Secret."""
 
 from collections.abc import Iterable, Iterator
 
@@ -21,7 +21,11 @@ from lldap.snapshot import Snapshot
 def mark_last_admins(
     changes: list[Entry], staging: Staging, before: Snapshot, after: Snapshot, own_user: str
 ) -> None:
-    """Mark the changes after which lldap has no admin but the operator, at once or at an expiry."""
+    """Flag the changes that would leave the operator's own account as lldap's only admin.
+
+    This includes the case where other admins remain for now, but all of them have an `expiresAt`.
+    The plan entries of the affected admins become privileged, and get a step that explains why.
+    """
     had, has = (_admins(each) - {own_user} for each in (before, after))
     step = "no admin is left but the operator"
     if has:
@@ -57,9 +61,14 @@ def _expiring(objects: Iterable[Object]) -> set[str]:
 
 
 def add_deleted_secrets(changes: list[Entry], staging: Staging) -> None:
-    """Name each generated Secret that goes. It gets its own line if its account stays."""
+    """Add the generated password Secrets that would be deleted to `changes`.
+
+    If the account is deleted too, the Secret is mentioned in the account's plan entry. Otherwise
+    the Secret gets a separate entry.
+    """
     users = list(map(Resource, staging.cluster.objects[LLDAP_USER.kind].values()))
-    # A first password that the person has replaced is no loss, and goes whatever the files say.
+    # These users have changed their initial password, so their generated Secret is obsolete. The
+    # operator deletes it regardless of the manifests, so it gets no separate entry in the plan.
     used = {
         lldap_name_of(e) for e in users if PasswordStatus(e.recorded).state == PasswordState.CHANGED
     }
@@ -79,7 +88,11 @@ def add_deleted_secrets(changes: list[Entry], staging: Staging) -> None:
 
 
 def _renamed_unseen(staging: Staging, in_use: dict[str, str]) -> Iterator[tuple[str, str]]:
-    """Go by the statuses where the caller may not read Secrets."""
+    """Yield the key and username of each unreadable generated Secret that would get a new name.
+
+    The plan cannot observe the deletion of a Secret that it may not read. So compare the Secret's
+    name in the LldapUser's old status with the name that is in use after the simulation.
+    """
     for user in map(Resource, staging.before.values()):
         name = user.kind == LLDAP_USER.kind and PasswordStatus(user.recorded).generated_secret
         if name and staging.secrets.why_unknown(user):

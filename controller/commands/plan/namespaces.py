@@ -1,4 +1,8 @@
-"""What a plan cannot know about manifests whose namespace is only assumed."""
+"""Handles manifests that have no metadata.namespace when `plan` runs without --namespace.
+
+The plan assumes the namespace of the kubeconfig context, as kubectl does. Flux or Argo CD may apply
+the manifests to another namespace, so this module looks for signs that the assumption is wrong.
+"""
 
 import re
 from collections import Counter, defaultdict
@@ -13,33 +17,41 @@ from controller.harness import Resource
 from controller.kubernetes.cache import targets_of
 from controller.reconcilers.common.telemetry import list_names
 
-_LldapName = tuple[str, str]  # The kind, and the name in lldap.
+# This is an object's kind, and the name in lldap that the object asks for, such as a username.
+_LldapName = tuple[str, str]
 
 
 class AssumedNamespace:
-    """Compares the manifests that name no namespace with the objects of the cluster."""
+    """Checks the namespace that is assumed for manifests without one against the live objects."""
 
     def __init__(
         self, files: Sequence[FileObject], live: Mapping[tuple[str, str], Resource]
     ) -> None:
-        """`live` has the objects that the operator serves, by kind and key."""
+        """Index the live objects by their name in lldap, if any manifest has an assumed namespace.
+
+        `live` holds the objects that this operator manages, by kind and `namespace/name`.
+        """
         self._assumed = [each for each in files if each.is_namespace_assumed]
         self._names = Counter(map(str, files))
         self._holders: dict[_LldapName, list[Resource]] = defaultdict(list)
         for each in live.values() if self._assumed else ():
             for lldap_name in _lldap_names(each):
                 self._holders[lldap_name].append(each)
-        # If the cluster has an object where it is assumed, its neighbours go there too.
+        # If a manifest's object already exists in the assumed namespace, treat that namespace as
+        # confirmed for all manifests from the same source, such as one folder.
         confirmed = {e.source for e in self._assumed if (e.resource.kind, e.resource.key) in live}
         self._unconfirmed = {str(each) for each in self._assumed if each.source not in confirmed}
 
     def namesakes(self, file: FileObject) -> list[Resource]:
-        """Return the cluster's objects for the same user, group, membership or attribute."""
+        """Return the live objects for the same user, group, membership or attribute as `file`.
+
+        Return an empty list if the manifest's namespace is known rather than assumed.
+        """
         lldap_names = _lldap_names(file.resource) if file.is_namespace_assumed else ()
         return [each for lldap_name in lldap_names for each in self._holders.get(lldap_name, ())]
 
     def doubt(self, file: FileObject) -> str | None:
-        """Say why a manifest is probably meant for another namespace, if it is."""
+        """Return why the namespace assumed for the manifest is probably wrong, or else None."""
         if file.is_namespace_assumed and self._names[str(file)] > 1:
             return "it names no namespace, and another manifest has the same name"
         namespaces = {each.namespace for each in self.namesakes(file)}
@@ -48,14 +60,17 @@ class AssumedNamespace:
         return None
 
     def unknowns(self) -> Iterator[str]:
-        """Yield the line that says what was assumed."""
+        """Yield a line that names the assumed namespace and the affected manifests, if any."""
         if self._assumed:
             names = list_names({f"{e.resource.kind} {e.resource.name}" for e in self._assumed})
             namespace = self._assumed[0].resource.namespace
             yield f"the namespace of {names}: {namespace} is assumed. {NAME_THE_NAMESPACE}"
 
     def without_advice(self, blocked: Blocked) -> Blocked:
-        """Replace a message whose advice may rest on the assumption."""
+        """Replace a blocked object's message if the assumed namespace may have caused the problem.
+
+        The original message could advise a fix that is wrong for the real namespace.
+        """
         if not (blocked.new and self._unconfirmed):
             return blocked
         namespace = self._assumed[0].resource.namespace

@@ -1,4 +1,8 @@
-"""Finds the changes of objects that do not show in lldap yet, and the blocked objects."""
+"""Finds the parts of a plan that come from the Kubernetes objects rather than from lldap.
+
+These are changes that affect lldap only later, such as a new `expiresAt`, and the blocked objects,
+whose Ready condition reports a problem after the simulation.
+"""
 
 from collections.abc import Iterator
 from typing import Final
@@ -23,7 +27,7 @@ from controller.commands.plan.staging import Staging
 from controller.harness import Object, Resource, ready_of
 from controller.ownership.entries import lldap_name_of
 
-# These fields decide who has access later, so they are shown for a new object too.
+# These spec fields control future access, so the plan shows them even for a newly created object.
 _ACCESS: Final = ("expiresAt", "exactMembers", "allowedNamespaces", "includeGroups")
 _POLICIES: Final = (
     "deletionPolicy",
@@ -38,7 +42,10 @@ _OF_SECRETS: Final = {Reason.SECRET_NOT_FOUND, Reason.SECRET_KEY_NOT_FOUND}
 
 
 def diff_objects(staging: Staging) -> Iterator[Entry]:
-    """Yield the changes of the fields that say what happens later."""
+    """Yield plan entries for the changed fields and annotations that lldap does not reflect.
+
+    For example, a new `expiresAt` or `deletionPolicy` affects lldap only later.
+    """
     for kind, key in sorted({*staging.declared, *staging.pruned}):
         old, new = staging.before.get((kind, key)), staging.cluster.objects[kind].get(key)
         if new is None or _is_kept_from_entry(new):
@@ -57,7 +64,10 @@ def diff_objects(staging: Staging) -> Iterator[Entry]:
 
 
 def _is_kept_from_entry(obj: Object) -> bool:
-    """Return whether the object would not get its user or group, so that its spec does nothing."""
+    """Return whether an LldapUser or LldapGroup could not take ownership of its account or group.
+
+    The spec of such an object has no effect, so the plan does not list its changed fields.
+    """
     resource = Resource(obj)
     if resource.kind not in {LLDAP_USER.kind, LLDAP_GROUP.kind} or "uuid" in resource.recorded:
         return False
@@ -69,13 +79,20 @@ def _reset_of(obj: Object) -> str | None:
 
 
 def _hides_email(old: Object, new: Object) -> bool:
-    """Return whether the e-mail address changes while lldap has that of a disabled account."""
+    """Return whether spec.email changes for a user who is disabled or expired before or afterwards.
+
+    A disabled account has a placeholder address in lldap, so comparing lldap misses this change.
+    """
     is_disabled = any(state_of(each)[0] in {Reason.DISABLED, Reason.EXPIRED} for each in (old, new))
     return is_disabled and old["spec"]["email"] != new["spec"]["email"]
 
 
 def subject_of(resource: Resource) -> tuple[Entry, str]:
-    """Return an empty entry for what an object stands for, and a suffix for its fields' names."""
+    """Return an empty plan entry for the object's user, group or attribute, and a field suffix.
+
+    An LldapMembership is shown in its user's entry. Its suffix names the group, so that a field
+    reads "expiresAt in family". For the other kinds the suffix is empty.
+    """
     spec = resource.spec
     if resource.kind == LLDAP_USER.kind:
         return Entry("user", lldap_name_of(resource)), ""
@@ -95,7 +112,11 @@ def _settings(obj: Object) -> Object:
 
 
 def find_blocked(staging: Staging, declared: CacheView) -> Iterator[Blocked]:
-    """Yield the files' objects that would not be as declared, and others that newly would not."""
+    """Yield the objects whose Ready condition reports a problem after the simulation.
+
+    An object that has no manifest in the input is yielded only if its problem is new. The problem
+    of a generated LldapMembership is reported under the name of its LldapUser.
+    """
     for kind in KINDS:
         for key, obj in sorted(staging.cluster.objects[kind.kind].items()):
             resource, object_id = Resource(obj), (kind.kind, key)
@@ -114,7 +135,8 @@ def find_blocked(staging: Staging, declared: CacheView) -> Iterator[Blocked]:
                 message = message.replace(key, "spec.groups")
                 user = staging.cluster.objects[LLDAP_USER.kind].get(object_id[1])
                 if user and state_of(user)[0] == Reason.DELETED_IN_LLDAP:
-                    continue  # The user's own line says all.
+                    # The LldapUser's own condition already reports that its account was deleted.
+                    continue
                 if reason == Reason.DEPENDENCY_NOT_READY:
                     renamed = describe_rename(declared, resource)
             if is_new or object_id in staging.declared:

@@ -1,4 +1,4 @@
-"""Makes a plan from the files, the cluster and lldap."""
+"""Builds a plan by simulating the operator on the manifests and collecting the changes it makes."""
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
@@ -38,9 +38,11 @@ MAX_READS: Final = 3
 
 
 def make_plan(sources: Sources, loaded: Loaded, findings: Findings, scope: Scope) -> Plan | None:
-    """Return the plan, or None if the API server would refuse a change; `findings` say which.
+    """Return the plan for the loaded manifests, or None if they cannot be applied.
 
-    Raises what Staging and Simulation raise.
+    The mistakes, such as a change that the API server would refuse, are added to `findings`.
+    Raises ApiFailure or LldapError if a server cannot be read, and ReasonedError or UnsettledError
+    if the simulation fails.
     """
     staging, plan = _simulate(sources, loaded, findings, scope)
     if plan is not None and (recovered := find_recovered(staging)):
@@ -55,8 +57,9 @@ def _simulate(
     sources: Sources, loaded: Loaded, findings: Findings, scope: Scope
 ) -> tuple[Staging, Plan | None]:
     clock = PlanClock(sources.now)
-    # The cluster is read before lldap. If it changed in between, the operator in the copy would
-    # undo what the real one has just done: it would restore a user who was just removed.
+    # The cluster is read before lldap, so start over if an object has changed in the meantime.
+    # Otherwise the simulation could undo the real operator's latest work. For example, it would
+    # restore the account of an LldapUser that was deleted between the two reads.
     for _ in range(MAX_READS):
         staging = Staging(sources.rest, sources.settings, clock, findings)
         staging.stage(loaded, scope)
@@ -68,7 +71,9 @@ def _simulate(
     try:
         simulation.run()
     finally:
-        if staging.secrets.failure is not None:  # It is the cause of whatever failed after it.
+        # If a Secret could not be read, raise that error. It takes precedence over an error of the
+        # simulation, which may only be a consequence of the failed read.
+        if staging.secrets.failure is not None:
             raise staging.secrets.failure
 
     users = map(Resource, staging.cluster.objects[LLDAP_USER.kind].values())
@@ -160,7 +165,10 @@ def _find_changes(
 
 
 def _merged(*entries: Entry) -> list[Entry]:
-    """Return one entry for each name, or two if it is deleted and created again."""
+    """Merge the entries that describe the same user, group or attribute, and drop empty entries.
+
+    A deletion stays separate, so an account that is deleted and created again keeps two entries.
+    """
     found: dict[tuple[str, str, bool], Entry] = {}
     for entry in filter(None, entries):
         first = found.setdefault((entry.type, entry.name, entry.action is Action.DELETE), entry)
@@ -172,7 +180,11 @@ def _merged(*entries: Entry) -> list[Entry]:
 
 
 def _with_doubtful_dependencies(plan: Plan) -> Plan:
-    """Turn a missing dependency into an unknown: a manifest that was left out may supply it."""
+    """Report objects that are newly blocked by a missing dependency as unknown instead of blocked.
+
+    This is for a plan that had to skip some manifests, because a skipped manifest may declare the
+    missing user, group or attribute.
+    """
     waiting = [e for e in plan.blocked if e.new and e.reason == Reason.DEPENDENCY_NOT_READY]
     why = "a manifest that cannot be planned may declare what it needs"
     return replace(

@@ -1,4 +1,8 @@
-"""Marks the changes that make privileges grow or last longer, or change who can use them."""
+"""Finds the privileged changes in a plan, which the output flags with `!` for a careful review.
+
+Privileges in lldap come from the groups whose name begins with `lldap_`. A change is privileged if
+it grants or prolongs such a membership, or may let another person log in to a member's account.
+"""
 
 import datetime
 import re
@@ -17,8 +21,8 @@ from lldap.names import group_key
 from lldap.snapshot import Snapshot
 
 _NEVER: Final = datetime.datetime.max.replace(tzinfo=datetime.UTC)
-# Whoever has the password or the mailbox of an account has its privileges, and so has whoever
-# controls its object. Other steps and fields count unless they are known to be harmless.
+# A person can take over a privileged account through its password, its mailbox or its LldapUser.
+# So a change to such an account is flagged unless its step or field is known to be harmless.
 _HARMLESS_STEPS: Final = re.compile(
     r"disable|remove attribute .*|set attribute (?!.*(?:key|pass|cert|otp|mail)).*"
 )
@@ -27,7 +31,7 @@ _HOLDING_BACK: Final = ("paused", "dry-run")
 
 
 def privileged_groups(snapshot: Snapshot, user_id: str) -> dict[str, str]:
-    """Return the `lldap_…` groups of an account: each name, by the name as lldap compares it."""
+    """Return the account's `lldap_…` groups, as a map from normalised name to display name."""
     names = (
         snapshot.groups[each].display_name for each in snapshot.group_ids_by_user.get(user_id, ())
     )
@@ -35,7 +39,7 @@ def privileged_groups(snapshot: Snapshot, user_id: str) -> dict[str, str]:
 
 
 def is_privileged(entry: Entry, after: Snapshot) -> bool:
-    """Return whether a reviewer has to look at the entry."""
+    """Return whether the plan entry may widen access to a privileged account or `lldap_…` group."""
     if entry.type == "group":
         return is_reserved(entry.name) and any(map(_opens_group, entry.fields))
     groups = privileged_groups(after, entry.name) if entry.type == "user" else {}
@@ -65,7 +69,10 @@ def _opens_account(change: FieldChange, groups: dict[str, str]) -> bool:
 
 
 def _prolongs(name: str, change: FieldChange) -> bool:
-    """Return whether access may outlast its object or its expiry after the change."""
+    """Return whether the change may keep access alive after the object is deleted or expires.
+
+    This is the case for a deletionPolicy other than Delete, and for pausing or dry-run.
+    """
     if name == "deletionPolicy":
         return change.new != DeletionPolicy.DELETE
     return name in _HOLDING_BACK and change.new is not None
@@ -74,10 +81,11 @@ def _prolongs(name: str, change: FieldChange) -> bool:
 def prolonged_privileges(
     before: Snapshot, after: Snapshot, old: Iterable[Object], new: Iterable[Object]
 ) -> Iterator[Entry]:
-    """Yield the accounts that stay in a privileged group for longer than they would have.
+    """Yield a plan entry for each membership in an `lldap_…` group whose expiry is postponed.
 
-    The end is compared, not a field, because a membership that expires can also be replaced by
-    another membership or by a name in spec.groups.
+    Comparing the `expiresAt` of each object is not enough, because an expiring LldapMembership can
+    be replaced by another LldapMembership or by a name in spec.groups. So this compares the time at
+    which the account effectively leaves the group.
     """
     users = [each for each in after.users if privileged_groups(after, each)]
     was, now = _Ends(old, users), _Ends(new, users)
@@ -92,7 +100,7 @@ def prolonged_privileges(
 
 
 class _Ends:
-    """When some accounts and their memberships expire. None means never."""
+    """The expiry times of the given accounts and of their memberships. None means no expiry."""
 
     def __init__(self, objects: Iterable[Object], users: Iterable[str]) -> None:
         self.users: dict[str, str | None] = dict.fromkeys(users)
@@ -107,7 +115,7 @@ class _Ends:
                     self._reasons[user, group].append(None)
 
     def of(self, user: str, group: str) -> str | None:
-        """Return when the account leaves the group."""
+        """Return when the account's membership in the group expires, or None if it never does."""
         last = max(self._reasons.get((user, group), [None]), key=_time)
         return min(last, self.users[user], key=_time)
 

@@ -1,4 +1,8 @@
-"""Decides which objects of the cluster `--prune` counts as deleted."""
+"""Decides which of the cluster's objects `plan --prune` treats as deleted.
+
+GitOps tools prune an object when its manifest is removed. The cluster may also have objects from
+other repositories, so the flags and each object's metadata determine which objects are in scope.
+"""
 
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator
@@ -26,48 +30,66 @@ _SAY_WHICH: Final = "Give --selector without --namespace to say which objects th
 
 @dataclass(frozen=True, slots=True)
 class Scope:
-    """The flags that say which objects the files are responsible for."""
+    """The command-line flags that select the manifests to apply and the objects to prune."""
 
     prune: bool = False
     selector: Selector | None = None
     namespace: str | None = None
     has_folder: bool = False
-    """A folder is given, from which somebody may have removed a file."""
+    """Whether the input includes a folder or a kustomization, rather than only single files.
+
+    A manifest may have been removed from the folder. So even without --prune, the plan warns about
+    live objects that have no manifest.
+    """
 
     @property
     def is_explicit(self) -> bool:
-        """Whether the flags alone say what to prune, so that the files may be empty."""
+        """Whether --prune is combined with --selector or --namespace.
+
+        The flags then identify the objects to prune, so an input without manifests is allowed.
+        """
         return self.prune and bool(self.selector or self.namespace)
 
     def applies(self, manifest: Object) -> bool:
-        """Return whether a manifest is applied: kubectl skips those that the selector misses."""
+        """Return whether the manifest matches --selector, and so would be applied by kubectl.
+
+        The manifest need not match on labels that Flux, Argo CD or Helm add later, or on labels
+        whose value has a variable.
+        """
         labels = _labels(manifest)
         known = {key: value for key, value in labels.items() if not variables_in(value)}
         added_later = TOOL_LABELS | labels.keys() - known.keys()
         return self.selector is None or self.selector.matches(known, added_later)
 
     def selects(self, live: Object) -> bool:
-        """Return whether an object of the cluster has the labels of the selector."""
+        """Return whether a live object matches --selector. Without the flag, all objects match."""
         return self.selector is None or self.selector.matches(_labels(live))
 
 
 class Pruning:
-    """Sorts the objects that the files lack into pruned, kept and undecided."""
+    """Decides whether a live object that has no manifest is pruned, and records unclear cases."""
 
     def __init__(
         self, scope: Scope, namespaces: Collection[str], declared: Iterable[Object]
     ) -> None:
-        """`namespaces` are those of the files; `declared` are their objects in the cluster."""
+        """Work out which namespaces and which Flux, Argo CD or Helm applications are in scope.
+
+        `namespaces` are the namespaces of the manifests. `declared` are the live objects that the
+        manifests describe.
+        """
         self._scope = scope
         self._namespaces = {*namespaces, scope.namespace}
         self._origins = {_origin(each) for each in declared} if scope.prune else set()
         self._applications = {application for application, _ in self._origins}
         self._undecided: dict[str, list[str]] = defaultdict(list)
         self.possible: dict[str, str] = {}
-        """The objects that the tool would prune, although the flags leave them out, and why."""
+        """The objects that the plan keeps but that a real apply may prune, with an explanation."""
 
     def prunes(self, live: Resource) -> bool:
-        """Return whether an object of our kinds is deleted because the files lack it."""
+        """Return whether a live lldap object that has no manifest would be pruned.
+
+        If that is unclear, return False, and record the object for `possible` or `unknowns`.
+        """
         if not self._is_candidate(live) or not is_from_a_manifest(live):
             return False
         selector, application = self._scope.selector, application_of(live.raw)
@@ -88,7 +110,11 @@ class Pruning:
         return is_near and is_ours
 
     def doubt(self, live: Resource, file: str, unapplied: Unapplied) -> None:
-        """Note an object whose manifest is in a file that its tool may pass over."""
+        """Record that a live object may be pruned although `file` has its manifest.
+
+        `unapplied` says why the GitOps tool may skip the file, for example because no kustomization
+        includes it.
+        """
         counts = not unapplied.only_with_flux or f"{FLUX}/name" in _labels(live.raw)
         if counts and self._is_candidate(live) and is_from_a_manifest(live):
             self.possible[f"{live.kind} {live.key}"] = (
@@ -96,7 +122,11 @@ class Pruning:
             )
 
     def prunes_secret(self, live: Resource) -> bool:
-        """Return whether a Secret is deleted: it was applied together with the files' objects."""
+        """Return whether a live Secret that has no manifest would be pruned.
+
+        With --selector, the Secret must match the selector. Otherwise it must have been applied by
+        the same tool and application as an object that the manifests describe.
+        """
         if not self._is_candidate(live) or not find_appliers(live.raw):
             return False
         if self._scope.selector:
@@ -104,7 +134,7 @@ class Pruning:
         return live.namespace in self._namespaces and _origin(live.raw) in self._origins
 
     def unknowns(self) -> Iterator[str]:
-        """Yield a line for the objects of which it is not known whether the files own them."""
+        """Yield lines of text that name the objects for which pruning could not be decided."""
         for why, names in self._undecided.items():
             yield f"whether {list_names(sorted(set(names)))} would be pruned: {why}. {_SAY_WHICH}"
 
@@ -114,7 +144,11 @@ class Pruning:
 
 
 def is_from_a_manifest(live: Resource) -> bool:
-    """Return False for the objects that the operator has made."""
+    """Return whether the object comes from a manifest, rather than only from the operator.
+
+    The operator generates LldapMemberships for spec.groups, and LldapGroups for lldap's built-in
+    groups. Such an LldapGroup comes from a manifest only if a tool has also applied it.
+    """
     if BUILT_IN_ANNOTATION in live.annotations:
         return bool(find_appliers(live.raw))
     return not (live.kind == LLDAP_MEMBERSHIP.kind and is_generated(live))

@@ -1,4 +1,4 @@
-"""Explains the users whose spec.groups still has the former name of a renamed group.
+"""Builds the plan's message for an LldapUser whose spec.groups has a renamed group's old name.
 
 Such a user stays in the group, because the account's record of grants remembers which group the
 name meant. Only the generated LldapMembership is not Ready, and its message reads as if the user
@@ -18,11 +18,17 @@ from lldap.names import group_key
 
 @dataclass(frozen=True, slots=True)
 class FormerGroupName(Blocked):
-    """An LldapUser that names a group by its former name. Text shows one line for all of them."""
+    """An LldapUser that is blocked because spec.groups lists a renamed group by its former name.
+
+    The text and Markdown outputs combine the LldapUsers that have the same message into one line.
+    """
 
 
 def describe_rename(view: CacheView, membership: Resource) -> str | None:
-    """Return what to do if the user is in the membership's group under a new name, else None."""
+    """Return advice to update spec.groups if the LldapMembership's group has been renamed.
+
+    Return None unless the account is still a member of the renamed group.
+    """
     user = view.mirror.user(user_id_of(membership))
     if user is None:
         return None

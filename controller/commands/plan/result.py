@@ -1,11 +1,11 @@
-"""A plan as data."""
+"""The data classes that hold the result of `plan`. Their fields are the keys of its JSON output."""
 
 import enum
 from dataclasses import dataclass, field
 
 
 class Action(enum.StrEnum):
-    """What becomes of a user, group or attribute."""
+    """Whether a user, group or attribute would be created, changed or deleted."""
 
     CREATE = "create"
     CHANGE = "change"
@@ -14,7 +14,11 @@ class Action(enum.StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class GroupChange:
-    """A group that a user joins or leaves. `through` is the included group that brings it."""
+    """A group that a user would join or leave.
+
+    If the user is a member only because `group` lists another group in spec.includeGroups,
+    `through` is the name of that other group. Otherwise it is None.
+    """
 
     group: str
     through: str | None = None
@@ -22,7 +26,7 @@ class GroupChange:
 
 @dataclass(frozen=True, slots=True)
 class FieldChange:
-    """A field with its old and its new value. None means that it has no value."""
+    """The old and the new value of a changed field. None means that the field is not set."""
 
     field: str
     old: object
@@ -31,13 +35,17 @@ class FieldChange:
 
 @dataclass(slots=True)
 class Entry:
-    """All that changes for one user, group or attribute."""
+    """The planned changes to one user, group, attribute or Secret, shown as one line of text."""
 
     type: str
     name: str
     action: Action = Action.CHANGE
     privileged: bool = False
-    """Privileges in lldap grow or last longer, or somebody else can log in with them."""
+    """Whether the change affects privileged access to lldap, and so needs a careful review.
+
+    This is the case if privileges grow or last longer, if another person may be able to log in to a
+    privileged account, or if lldap loses its last admin apart from the operator.
+    """
     steps: list[str] = field(default_factory=list)
     fields: list[FieldChange] = field(default_factory=list)
     joins: list[GroupChange] = field(default_factory=list)
@@ -49,7 +57,11 @@ class Entry:
 
 @dataclass(frozen=True, slots=True)
 class Blocked:
-    """An object that would not be as declared. Unless it is `new`, it is so already."""
+    """An object whose spec the operator could not carry out after the manifests are applied.
+
+    `reason` and `message` are based on the Ready condition. `new` is False if the object is already
+    blocked for the same reason, and the manifests do not change its spec.
+    """
 
     object: str
     reason: str
@@ -59,7 +71,10 @@ class Blocked:
 
 @dataclass(frozen=True, slots=True)
 class PossibleDeletion:
-    """An object that applying may delete. The plan's changes do not include that."""
+    """An object that may or may not be pruned when the manifests are applied.
+
+    The simulation keeps the object, so `Plan.changes` does not show the effects of deleting it.
+    """
 
     object: str
     why: str
@@ -67,7 +82,10 @@ class PossibleDeletion:
 
 @dataclass(frozen=True, slots=True)
 class Plan:
-    """What applying would do, and what is `unknown` about it."""
+    """The predicted result of applying the manifests.
+
+    `unknown` has a line of text for each effect that could not be predicted.
+    """
 
     changes: list[Entry]
     blocked: list[Blocked]
@@ -77,7 +95,7 @@ class Plan:
 
     @property
     def has_changes(self) -> bool:
-        """Whether there is anything to do, or a deletion cannot be ruled out."""
+        """Whether the plan has a change, a possible deletion or a newly blocked object."""
         return bool(self.changes or self.may_be_deleted) or any(each.new for each in self.blocked)
 
     def count(self, action: Action) -> int:

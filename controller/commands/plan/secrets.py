@@ -1,4 +1,9 @@
-"""Puts the Secrets of the cluster and of the files into the copy, as far as they can be known."""
+"""Provides the password Secrets that the simulated operator reads during a plan.
+
+A Secret comes from the manifests or from the real cluster. Its value may be unknown, for example
+because the manifest is encrypted or the user of `plan` may not read Secrets. The plan then reports
+that it cannot predict whether the password changes.
+"""
 
 import base64
 import secrets
@@ -24,26 +29,38 @@ from controller.process.clock import Clock
 from informers import ApiFailure, ListWatch, RestClient, StatusError, StatusKind
 
 STAND_IN: Final = secrets.token_urlsafe(24).encode()
-"""Takes the place of a password that cannot be seen, so that the operator goes on as it would."""
+"""A placeholder for a password that the plan cannot read.
+
+It lets the simulated operator continue to reconcile the LldapUser as if the Secret were readable.
+"""
 
 _MAY_NOT_READ: Final = "you may not read the Secret"
 
 
 class StagedSecrets:
-    """The Secrets of a plan. The value of a Secret is read only when the operator asks for it."""
+    """Manages the Secrets in the plan's in-memory copy of the cluster.
+
+    Only metadata is listed in advance. A Secret's data is read from the real cluster when needed.
+    """
 
     def __init__(self, rest: RestClient, clock: Clock) -> None:
         self.cluster = ClusterCopy(clock, self._read)
         self.failure: ApiFailure | None = None
-        """The error of a read for the operator, which would only put it into a status."""
+        """The last unexpected error from reading a Secret in the real cluster, or None.
+
+        The error is stored so that the plan can fail with it. If it were raised in a reconcile, the
+        simulated operator would only write it into an object's status.
+        """
         self.generated: dict[str, str] = {}
-        """The username of each generated Secret that the cluster has, by the Secret's key."""
+        """The username for each operator-generated Secret in the cluster, by `namespace/name`."""
         self._rest = rest
-        self._unknown: dict[str, str] = {}  # The reason by key, by namespace, or by "" for all.
+        # This says why the values of Secrets are unknown. A key is a Secret's `namespace/name`, a
+        # whole namespace, or "" for all namespaces. An empty text means that the value is known.
+        self._unknown: dict[str, str] = {}
         self._password_keys: dict[str, set[str]] = defaultdict(set)
 
     def load(self, namespace: str) -> None:
-        """Copy the metadata of the Secrets of a namespace, or of all for an empty name."""
+        """Copy the metadata of the Secrets in `namespace`, or in all namespaces if it is empty."""
         scope = f"/namespaces/{namespace}" if namespace else ""
         try:
             for page in pages(ListWatch(self._rest, f"/api/v1{scope}/secrets", metadata_only=True)):
@@ -57,7 +74,7 @@ class StagedSecrets:
             self._unknown[namespace] = _MAY_NOT_READ
 
     def deleted(self) -> dict[str, str]:
-        """Return those of `generated` that the operator has deleted in the copy."""
+        """Return the generated Secrets that the simulation has deleted, each with its username."""
         stored = self.cluster.objects[SECRET]
         return {
             key: user
@@ -66,12 +83,15 @@ class StagedSecrets:
         }
 
     def hide(self, user: Resource, why: str) -> None:
-        """Note that the password of a user cannot be known."""
+        """Record that the value of the LldapUser's password Secret is unknown, and why."""
         if key := _secret_key_of(user):
             self._unknown[key] = why
 
     def why_unknown(self, user: Resource) -> str | None:
-        """Say why the password that an object names cannot be seen; None if it can."""
+        """Return why the value of the LldapUser's password Secret is unknown.
+
+        Return None if the value is known, or if the LldapUser uses no Secret.
+        """
         key = _secret_key_of(user)
         return None if key is None else self._why_unknown(key)
 
@@ -82,7 +102,10 @@ class StagedSecrets:
         scope: Scope,
         prunes: Callable[[Resource], bool],
     ) -> list[str]:
-        """Apply and prune the Secrets that the users read, and return the keys of the pruned."""
+        """Apply and prune the password Secrets of `users` in the in-memory copy of the cluster.
+
+        Return `namespace/name` of each pruned Secret.
+        """
         for name, key in filter(None, map(password_source, users)):
             self._password_keys[name].add(key)
         files = {k: each for k, each in loaded.secrets.items() if scope.applies(each.resource.raw)}
@@ -105,7 +128,8 @@ class StagedSecrets:
     def _apply(self, key: str, secret: FileObject) -> None:
         data, needed = {}, self._password_keys[key]
         for name in needed:
-            with suppress(ValueError):  # `check_secrets` reports it.
+            # Skip a value that cannot be decoded, because `check_secrets` reports that mistake.
+            with suppress(ValueError):
                 value = secret_value(secret, name)
                 if why := why_filled_in_later(secret, name) or _why_placeholder(value):
                     self._unknown[key] = why
@@ -146,7 +170,7 @@ class StagedSecrets:
 
 
 def _secret_key_of(user: Resource) -> str | None:
-    """Return `namespace/name` of the Secret that has the password, if the object uses one."""
+    """Return `namespace/name` of the LldapUser's password Secret, or None if it uses no Secret."""
     name = password_secret_ref(user.raw).get("name")
     is_used = name and user.spec.get("passwordPolicy") != PasswordPolicy.IGNORE
     return f"{user.namespace}/{name}" if is_used else None

@@ -1,4 +1,7 @@
-"""Runs the operator on the copies, in this thread and on a clock of its own."""
+"""Runs the real operator code on in-memory copies of the cluster and of lldap.
+
+The operator runs in the calling thread and uses a simulated clock, so its delays take no real time.
+"""
 
 import random
 from collections.abc import Iterator
@@ -24,8 +27,10 @@ from informers.handler import Notification, Registration, notifications
 from lldap import Client
 
 MAX_ROUNDS: Final = 100
-_RECONCILES_PER_ROUND: Final = 50  # This is for each object, which needs only a few.
+# A round is aborted after this many reconciles per object. An object normally needs only a few.
+_RECONCILES_PER_ROUND: Final = 50
 
+# A Warning event of the simulated operator is shown in the plan if it has one of these reasons.
 _TOLD: Final = frozenset(EventReason) - {
     EventReason.RECORD_LOST,
     EventReason.DELETION_HELD,
@@ -34,23 +39,31 @@ _TOLD: Final = frozenset(EventReason) - {
 
 
 class UnsettledError(Exception):
-    """The operator finds more and more to do."""
+    """The simulated operator was still busy when it reached the limit on rounds or reconciles."""
 
 
 class _Warnings(EventRecorder):
-    """Keeps the Warning events that are no failures. Sends nothing."""
+    """An event recorder that collects Warning events for the plan instead of sending them.
+
+    It ignores the events for failed reconciles, because the plan lists those objects as blocked.
+    """
 
     def __init__(self) -> None:
         self.notes: set[str] = set()
 
     def record(self, _resource: Resource, kind: EventType, reason: str, note: str) -> None:
         if kind == "Warning" and reason in _TOLD:
-            # An event tells of what has happened, and a plan has changed nothing.
+            # The event's text describes something that has already happened. Add a prefix to make
+            # clear that this is only a prediction.
             self.notes.add(f"the operator would report: {note}")
 
 
 class Simulation:
-    """Runs the operator once. Raises the errors of lldap, ReasonedError and UnsettledError."""
+    """One run of the operator on in-memory copies of the cluster and of lldap.
+
+    The constructor reads the real lldap to make its copy, and can raise LldapError. `run` can raise
+    ReasonedError and UnsettledError.
+    """
 
     def __init__(self, sources: Sources, cluster: ClusterCopy, clock: PlanClock) -> None:
         known = (each["spec"]["username"] for each in cluster.objects[LLDAP_USER.kind].values())
@@ -64,8 +77,10 @@ class Simulation:
         self.warnings = events.notes
         self._cluster = cluster
         self._clock = clock
-        # The delay and the rate limit change only when something happens, and no manifest
-        # declares object classes. The guard has to see all deletions before the first lock-out.
+        # Turn off the deletion delay and the rate limit for deletions, because they affect only the
+        # timing of a change. If the guard against mass deletion is on, keep a delay of one second,
+        # so that the guard counts all deletions before the first account is locked out.
+        # Ignore the configured LDAP object classes, because they do not depend on any manifest.
         settings = replace(
             sources.settings,
             deletion_delay_seconds=1 if sources.settings.mass_deletion_threshold else 0,
@@ -99,7 +114,12 @@ class Simulation:
         self._is_watching = True
 
     def run(self) -> None:
-        """Resync all objects, again and again, until waiting changes nothing either."""
+        """Reconcile the objects in rounds until the operator has nothing left to do.
+
+        After a round without writes, the clock advances by just over a minute, so that delayed work
+        such as a removal by exactMembers becomes due. The simulation ends if the next round writes
+        nothing either. Raises UnsettledError after MAX_ROUNDS rounds.
+        """
         self._operator.gate.step()
         self._deliver_events()
         has_waited = False
@@ -116,13 +136,15 @@ class Simulation:
         return self._operator.reconcilers.cache_view()
 
     def _reconcile_all(self) -> bool:
-        """Resync, work until the queue is empty, and return whether anything was written."""
+        """Start a resync, drain the work queue, and return whether the operator wrote anything."""
         operator, writes = self._operator, (self.lldap.writes, self._cluster.writes)
         self._without_resync |= set(self._created_and_verified())
         operator.compare_all(but=self._without_resync)
         passes = most = 0
         while operator.pool.try_step():
-            operator.gate.check(("", ""))  # It raises if lldap has failed a login or a proof.
+            # Passwords are verified against the real lldap. If such a request has tripped the
+            # circuit breaker for lldap (`gate`), this call raises and ends the simulation.
+            operator.gate.check(("", ""))
             self._deliver_events()
             passes += 1
             most = max(most, sum(map(len, self._cluster.objects.values())))
@@ -131,10 +153,11 @@ class Simulation:
         return writes != (self.lldap.writes, self._cluster.writes)
 
     def _created_and_verified(self) -> Iterator[tuple[str, str]]:
-        """Yield the verified objects of the accounts and groups that this run has created.
+        """Yield the kind and key of each object that later resyncs can skip to save time.
 
-        A resync looks for changes that others made in lldap, and these entries have none. Watch
-        events and timers still reach their objects.
+        These objects have the Ready reason Verified, and their account or group was created by this
+        simulation. A resync looks for changes made directly in lldap, which a simulated account or
+        group cannot have. Watch events and timers still enqueue the objects.
         """
         for kind in (LLDAP_USER, LLDAP_GROUP, LLDAP_MEMBERSHIP):
             for key, obj in self._cluster.objects[kind.kind].items():
@@ -147,14 +170,18 @@ class Simulation:
 
     def _is_created(self, resource: Resource) -> bool:
         if resource.kind == LLDAP_GROUP.kind:
-            # Only a resync shows such a group that its members have lost their reasons.
+            # Keep resyncing a group that has exactMembers or includeGroups, because it takes a
+            # resync to notice that a member no longer belongs in such a group.
             has_rules = is_exact(resource) or included_groups(resource)
             return not has_rules and resource.recorded.get("groupId") not in self.before.groups
         name = lldap_name_of(resource) if resource.kind == LLDAP_USER.kind else user_id_of(resource)
         return name in self.lldap.snapshot.users and name not in self.before.users
 
     def _inform(self, kind: str, key: str, obj: Object | None) -> None:
-        """Update the informer's store at once, and keep the event for its handlers."""
+        """Update the informer cache with a changed object, and queue the event for the handlers.
+
+        `obj` is None if the object was deleted. The handlers run later, in `_deliver_events`.
+        """
         informer = self._operator.informers.get(kind, self._operator.secrets)
         old = informer.store.get(key)
         if obj is None:

@@ -1,4 +1,7 @@
-"""Reads the cluster into its copy, and applies the files to that copy."""
+"""Copies the cluster's objects into memory, and applies the manifests to that copy.
+
+This is the first step of a plan. The simulated operator then runs on the resulting objects.
+"""
 
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Sequence
@@ -25,11 +28,17 @@ from controller.process.clock import Clock
 from controller.reconcilers.common.telemetry import list_names
 from informers import RestClient, StatusError, StatusKind
 
-ObjectId = tuple[str, str]  # The kind, and namespace/name.
+# An object is identified by its kind and its `namespace/name` key.
+ObjectId = tuple[str, str]
 
 
 class Staging:
-    """The cluster before and after the files are applied. Raises what the REST client raises."""
+    """The cluster's objects before and after the manifests are applied to an in-memory copy.
+
+    `before` holds the objects as they were read from the cluster, and `declared` holds the objects
+    that result from the manifests. `cluster` is the copy, which the simulated operator goes on to
+    change. Methods that read the real cluster can raise ApiFailure.
+    """
 
     def __init__(
         self, rest: RestClient, settings: Settings, clock: Clock, findings: Findings
@@ -40,9 +49,9 @@ class Staging:
         self.declared: dict[ObjectId, Object] = {}
         self.pruned: set[ObjectId] = set()
         self.left_out: list[FileObject] = []
-        """The manifests that cannot be applied without their namespace or variables."""
+        """The manifests that the plan skips because their namespace or a variable is unknown."""
         self.may_be_deleted: dict[str, str] = {}
-        """The objects that are not pruned in the copy and may be in the cluster, and why."""
+        """The objects that the plan keeps but that a real apply may prune, with an explanation."""
         self.assumed = AssumedNamespace([], {})
         self.warnings: set[str] = set()
         self._rest = rest
@@ -53,7 +62,10 @@ class Staging:
         self._variables: dict[tuple[str, str], list[str]] = defaultdict(list)
 
     def stage(self, loaded: Loaded, scope: Scope) -> None:
-        """Fill the copy. What the API server would refuse becomes a finding."""
+        """Copy the cluster's objects into memory, then apply the manifests and prune in that copy.
+
+        A change that the API server would refuse is added to the findings as a mistake.
+        """
         live = dict(self._load())
         served = {object_id: each for object_id, each in live.items() if self._serves(each)}
         files = self._select(loaded.objects, scope, served.values())
@@ -87,13 +99,16 @@ class Staging:
             self.warnings.add(f"Secret {key} is pruned: it was applied, and the files lack it")
 
     def is_changed(self, object_id: ObjectId) -> bool:
-        """Return whether the files create, change or prune an object."""
+        """Return whether applying the manifests creates or prunes the object, or edits its spec."""
         old, new = self.before.get(object_id), self.declared.get(object_id)
         differs = new is not None and (old is None or old["spec"] != new["spec"])
         return differs or object_id in self.pruned
 
     def is_outdated(self) -> bool:
-        """List our objects again, and return whether one has changed since they were copied."""
+        """Return whether an lldap object was created, changed or deleted since the copy was made.
+
+        This lists the objects from the real API server again.
+        """
         return self._versions != {
             (kind.kind, live.key): live.metadata["resourceVersion"]
             for namespace in self._settings.namespaces or [""]
@@ -101,7 +116,7 @@ class Staging:
         }
 
     def unknowns(self) -> Iterator[str]:
-        """Yield what the files and the cluster do not tell."""
+        """Yield a line of text for each effect of the manifests that cannot be predicted."""
         yield from self.assumed.unknowns()
         yield from sorted(self._notes)
         for (path, variables), names in sorted(self._variables.items()):
@@ -120,9 +135,10 @@ class Staging:
     def _select(
         self, objects: Sequence[FileObject], scope: Scope, live: Iterable[Resource]
     ) -> list[FileObject]:
-        """Return the manifests that are applied."""
+        """Return the manifests that match --selector, and warn about the other manifests."""
         files = [each for each in objects if scope.applies(each.resource.raw)]
-        # A repository may have lost the last object of one application, and keep those of others.
+        # A selector that matches no manifest is a mistake, unless it selects objects to prune. The
+        # last manifest of one application may have been removed from a repository that has others.
         if objects and not files and not (scope.prune and any(scope.selects(e.raw) for e in live)):
             why = "--selector matches no manifest: correct it, or give the manifests its labels"
             self._findings.add(objects[0].file, 0, why)
@@ -163,7 +179,8 @@ class Staging:
             try:
                 self._rest.get(f"/api/v1/namespaces/{quote(name, safe='')}")
             except StatusError as error:
-                # The roles of earlier releases do not allow this question.
+                # Ignore errors other than NotFound, because the RBAC roles of earlier releases do
+                # not allow reading a Namespace.
                 if error.kind is StatusKind.NOT_FOUND:
                     self.warnings.add(
                         f"namespace {name} does not exist, so applying fails unless your files "
@@ -177,7 +194,11 @@ class Staging:
         others: Collection[Resource],
         unselected: Pruning,
     ) -> None:
-        """If the selector seems to be wrong, name what would be pruned without it."""
+        """Warn if --selector looks wrong, and list the objects that would be pruned without it.
+
+        The selector looks wrong if it matches none of the live objects that the manifests describe.
+        If the manifests describe no live object, it is compared with the other applied objects.
+        """
         expected = declared or [each.raw for each in others if is_from_a_manifest(each)]
         if not expected or any(map(scope.selects, expected)):
             return
@@ -263,5 +284,5 @@ class Staging:
 
 
 def _slim(obj: Object) -> Object:
-    """Return the object as the operator of its instance caches it."""
+    """Return the object without the metadata that informer caches drop, such as managedFields."""
     return stub_foreign(instance_of(obj))(dict(obj))

@@ -1,7 +1,9 @@
-"""Keeps objects that were stuck before from showing as changes.
+"""Removes false changes from a plan for objects that keep failing against the real lldap.
 
-The copy of lldap accepts some values that the real one refuses, such as a damaged picture. An
-object that is stuck in the cluster, and recovers in a simulation without any file, is such a case.
+The in-memory copy of lldap accepts some values that the real lldap refuses, such as a damaged
+image. An object with such a value is stuck in the cluster but succeeds in the simulation, so every
+plan would show a change that never happens. To detect this, a second simulation runs without any
+manifests. If the object recovers there too, the plan lists it as still blocked instead.
 """
 
 from collections.abc import Iterator, Sequence
@@ -19,7 +21,10 @@ _REFUSED: Final = {Reason.INVALID_VALUE, Reason.REFUSED}
 
 
 def find_recovered(staging: Staging) -> set[ObjectId]:
-    """Return the stuck objects that the files do not change, and that the simulation mended."""
+    """Return the objects that fail in the real cluster but succeed in the simulation.
+
+    Objects that the manifests change are left out, because the change may be a real fix.
+    """
     return {
         (kind, key)
         for (kind, key), old in staging.before.items()
@@ -30,7 +35,10 @@ def find_recovered(staging: Staging) -> set[ObjectId]:
 
 
 def refusals_to_retry(staging: Staging) -> Iterator[str]:
-    """Yield a line for each changed object of which lldap has refused a value before."""
+    """Yield an `unknown:` text for each changed object that currently has a value refused by lldap.
+
+    The simulation cannot predict whether the real lldap will accept the new spec.
+    """
     for object_id, old in staging.before.items():
         reason, _ = state_of(old)
         if reason in _REFUSED and object_id in staging.declared and staging.is_changed(object_id):
@@ -38,7 +46,11 @@ def refusals_to_retry(staging: Staging) -> Iterator[str]:
 
 
 def without_stuck(plan: Plan, baseline: Plan, stuck: Sequence[Object]) -> Plan:
-    """Take out of a plan what `baseline`, the plan of no files, also says of the stuck objects."""
+    """Return `plan` with the `stuck` objects listed as blocked, and their false changes removed.
+
+    `baseline` is the plan for an input without manifests. A change is false if `baseline` has it
+    too, and it either belongs to a stuck object or adds a member to a stuck group.
+    """
     subjects = [subject_of(Resource(each))[0] for each in stuck]
     names = {(each.type, each.name) for each in subjects}
     anyway = {(each.type, each.name): each for each in baseline.changes}

@@ -1,6 +1,7 @@
-"""Replaces the variables of a manifest in a way that adds no change to the plan.
+"""Replaces Flux variables such as `${DOMAIN}` in a manifest, whose values the plan does not know.
 
-A field with a variable keeps the value that the cluster has. A new object does without the field.
+A field with a variable keeps the value of the live object, so the plan shows no false change. If
+there is no live value, the field is omitted. The fields in `_FREE_TEXTS` are an exception.
 """
 
 from typing import Any, Final
@@ -13,24 +14,25 @@ from controller.commands.reading.findings import FileObject
 from controller.commands.reading.variables import find_variables, may_become, variables_in
 from controller.harness import Object, Resource
 
-# If the present value of one of these does not fit the text, the field changes whatever the
-# variable is. Nothing else depends on them, so the plan can show the text as the file has it.
+# In these fields, the plan keeps the unsubstituted text if no value of the variable could produce
+# the live value. For example, `bob@${DOMAIN}` certainly differs from `alice@example.org`. Keeping
+# the variable is safe, because these fields do not refer to other objects.
 _FREE_TEXTS: Final = {"LldapUser": tuple(USER_MODEL_FIELDS)}
 _IDENTITY: Final = ("metadata.name", "metadata.namespace", f"metadata.labels.{INSTANCE_LABEL}")
 
 
 def is_identified(file: FileObject) -> bool:
-    """Return whether it is known which object of the cluster a manifest stands for."""
+    """Return whether the manifest's name, namespace and instance label are free of variables."""
     return file.knows(*_IDENTITY)
 
 
 def may_stand_for(file: FileObject, live: Resource) -> bool:
-    """Return whether a manifest may be that of an object, once its variables are filled in."""
+    """Return whether the manifest could describe `live` after its variables are substituted."""
     return file.resource.kind == live.kind and may_become(file.resource.key, live.key)
 
 
 def without_variables(file: FileObject, live: Object | None) -> Object:
-    """Return the manifest with the cluster's values in the place of its variables."""
+    """Return the manifest with the values of the `live` object in fields that have a variable."""
     manifest = file.resource.raw
     if not file.unknown:
         return manifest
