@@ -1,4 +1,4 @@
-"""Defines the exit codes of `access`, and picks what it prints."""
+"""The entry point of `access`, which selects and prints the report and sets the exit code."""
 
 import argparse
 import difflib
@@ -29,13 +29,15 @@ ERROR: Final = 2
 
 
 class UnknownNameError(Exception):
-    """lldap has no user or group of the name that was asked for."""
+    """The name given with --user or --group does not exist in lldap."""
 
 
 def main(arguments: argparse.Namespace, servers: Servers) -> int:
-    """Run the command on the standard streams."""
+    """Run `access` with stdout and stderr, and return the exit code."""
     code = run_access(arguments, connect_sources(servers), partial(say, flush=False), complain)
-    if arguments.operator_namespace and servers.operator:  # People type -n by habit.
+    # In this command, -n selects the operator's namespace and does not filter objects. kubectl
+    # users often add -n out of habit, so say which operator was selected.
+    if arguments.operator_namespace and servers.operator:
         complain(
             f"the settings are of {servers.operator}. If that is not your operator, leave -n out"
         )
@@ -48,7 +50,10 @@ def run_access(
     say: Callable[[str], None],
     complain: Callable[[str], None],
 ) -> int:
-    """Run the command, and return the exit code."""
+    """Read the cluster and lldap, print the report, and return the exit code.
+
+    `say` prints a line of the report, and `complain` prints an error.
+    """
     if arguments.undeclared and (arguments.user, arguments.group) != (None, None):
         complain("--undeclared cannot be combined with --user or --group")
         return ERROR
@@ -93,7 +98,8 @@ def _lines(view: CacheView, arguments: argparse.Namespace) -> Iterator[str]:
         records = map(formats.membership_fields, rows)
         return _for_programs(arguments.output, formats.MEMBERSHIP_COLUMNS, records)
     found = list(rows)
-    # The name that was asked for gets a column only if it has to carry a mark.
+    # With only --user or only --group, that column would repeat the same name in every row. Hide
+    # the column, unless it has to show a state such as "(disabled)".
     users = user is None or group is not None or any(each.user_state for each in found)
     groups = group is None or user is not None or any(each.group_state for each in found)
     return formats.membership_table(found, users=users, groups=groups)

@@ -1,4 +1,4 @@
-"""Formats the rows of `access` as a table, as JSON or as CSV. Each yields its text in lines."""
+"""Formats the output of the `access` command as a table, as JSON or as CSV, line by line."""
 
 import csv
 import datetime
@@ -26,14 +26,17 @@ def membership_fields(row: Row) -> Fields:
 
 
 def undeclared_fields(entry: Undeclared) -> Fields:
-    """Return the fields of an undeclared account or group for JSON and CSV."""
+    """Return the JSON and CSV fields for an account or group that has no Kubernetes object."""
     groups, members = (entry.related, ()) if entry.kind == "user" else ((), entry.related)
     values = (entry.kind, entry.name, entry.state, entry.is_privileged, [*groups], [*members])
     return dict(zip(UNDECLARED_COLUMNS, values, strict=True))
 
 
 def as_json(records: Iterable[Fields]) -> Iterator[str]:
-    """Yield one JSON array, with a record on each line. It is ASCII, so no terminal acts on it."""
+    """Yield the lines of a JSON array, with one record on each line.
+
+    Control and non-ASCII characters are escaped, so that a name cannot send codes to the terminal.
+    """
     previous = None
     yield "["
     for each in records:
@@ -46,7 +49,7 @@ def as_json(records: Iterable[Fields]) -> Iterator[str]:
 
 
 def as_csv(columns: Sequence[str], records: Iterable[Fields]) -> Iterator[str]:
-    """Yield a header and the records."""
+    """Yield a CSV header line, and then one line for each record."""
     yield ",".join(columns)
     for record in records:
         line = io.StringIO()
@@ -60,13 +63,17 @@ def _cell(column: str, value: str | bool | list[str] | None) -> str:
     if isinstance(value, bool):
         return str(value).lower()
     text = printable("; ".join(value) if isinstance(value, list) else value or "")
-    # A spreadsheet would take "=1+1" for a formula, and "007" for a number.
+    # Put an apostrophe before text that does not begin with a letter, except for the timestamp.
+    # Otherwise a spreadsheet would read "=1+1" as a formula, and "007" as a number.
     is_text = column == "until" or not text or text[0].isalpha()
     return text if is_text else f"'{text}"
 
 
 def membership_table(rows: Iterable[Row], *, users: bool, groups: bool) -> Iterator[str]:
-    """Yield a table, with or without the columns for the user and the group."""
+    """Yield the lines of the membership table.
+
+    Set either `users` or `groups` to False to hide the USER or the GROUP column.
+    """
     shown = slice(0 if users else 1, None)
     lines = [("USER", "GROUP", "WHY", "UNTIL")]
     for row in rows:
@@ -78,7 +85,7 @@ def membership_table(rows: Iterable[Row], *, users: bool, groups: bool) -> Itera
 
 
 def undeclared_table(entries: Iterable[Undeclared]) -> Iterator[str]:
-    """Yield a table of accounts and groups without an object."""
+    """Yield the lines of a table of the accounts and groups that have no Kubernetes object."""
     lines = [("KIND", "NAME", "PRIVILEGED", "GROUPS OR MEMBERS")]
     for each in entries:
         privileged = "yes" if each.is_privileged else "no"
@@ -98,5 +105,8 @@ def _marked(name: str, state: str) -> str:
 
 
 def _name(name: str) -> str:
-    """Quote a name that could pass for another one, for several, or for one with a state."""
+    """Return the name for a table cell, in quotes if it could be misread.
+
+    For example, `a, b` would look like two names, and `bob (disabled)` like a name with a state.
+    """
     return quoted(name) if _AMBIGUOUS.search(name) else name

@@ -1,4 +1,4 @@
-"""Turns the operator's decisions into the rows that `access` prints."""
+"""Builds the rows that the `access` command prints from the operator's membership decisions."""
 
 import datetime
 from collections import defaultdict
@@ -37,34 +37,40 @@ _SOURCES = {
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Row:
-    """Describes one account in one group. An account in no group has a row without a group."""
+    """One account's membership in one group, with its reasons and its expiry time.
+
+    An account that is in no group gets a single row in which `group` is None.
+    """
 
     user: str
     user_state: str
     group: str | None = None
     group_state: str = ""
     is_member: bool = False
-    """It is False where an object asks for a membership that lldap does not have yet."""
+    """Whether the account is in the group in lldap now, rather than only requested by an object."""
     reasons: tuple[str, ...] = ()
     until: datetime.datetime | None = None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Undeclared:
-    """Describes an account or group that no object manages."""
+    """An account or group in lldap that no Kubernetes object in this cluster manages."""
 
     kind: str
     name: str
     state: str
     is_privileged: bool
     related: tuple[str, ...]
-    """These are the groups of an account, or the members of a group."""
+    """The names of the account's groups, or the usernames of the group's members."""
 
 
 def build_report(
     view: CacheView, user: User | None = None, group: Group | None = None
 ) -> Iterator[Row]:
-    """Yield the memberships of one user, of one group or of all, sorted by user and group."""
+    """Yield a row for each membership, sorted by user and then by group.
+
+    If `user` or `group` is given, yield only the rows for that user or group.
+    """
     for each in [user] if user else sorted(view.mirror.users(), key=name_of):
         rows = _rows_of(view, each)
         if group is not None:
@@ -76,7 +82,10 @@ def build_report(
 
 
 def find_undeclared(view: CacheView) -> list[Undeclared]:
-    """Return the accounts and groups without an object in this cluster, privileged ones first."""
+    """Return the accounts and groups that no Kubernetes object in this cluster manages.
+
+    Privileged accounts and groups come first. lldap's built-in groups are left out.
+    """
     mirror, found = view.mirror, []
     entries: list[Entry] = [*mirror.users(), *mirror.groups()]
     for each in entries:
@@ -108,7 +117,8 @@ def find_undeclared(view: CacheView) -> list[Undeclared]:
 
 def _rows_of(view: CacheView, user: User) -> list[tuple[int | None, Row]]:
     mirror = view.mirror
-    # A pass over the user does not look at groups that only an LldapMembership still asks for.
+    # By default, `plan_access` skips a group that an LldapMembership asks for but that the account
+    # has not joined yet. If there is such a group, plan again with that group included.
     plan = plan_access(view, user)
     memberships = view.cache.memberships_of_user(user.id)
     named = [g for g in (mirror.group_by_name(group_name_of(m)) for m in memberships) if g]
@@ -139,7 +149,11 @@ def _rows_of(view: CacheView, user: User) -> list[tuple[int | None, Row]]:
 def _refused_rows(
     view: CacheView, plan: AccessPlan, memberships: list[Resource], shown: set[int | None]
 ) -> Iterator[tuple[int | None, Row]]:
-    """Yield a row for each group that an object names, and that the decision does not ask for."""
+    """Yield a "not added yet" row for each requested group that has no row so far.
+
+    A group is requested by spec.groups or by an LldapMembership. It may have no row because it does
+    not exist, for example. `shown` holds the ids of the groups that already have a row.
+    """
     user, asking = plan.account.user, defaultdict(list)
     owner = plan.account.active_owner
     if owner is not None and not owner.deleting:
@@ -150,7 +164,8 @@ def _refused_rows(
         if not (has_ended or is_generated(each) or is_suspended(each)):
             name = group_name_of(each)
             asking[group_key(name)].append((f"LldapMembership {each.key}", each, name))
-    # A name may still mean a group that was renamed.
+    # An object may still refer to a renamed group by its former name. Collect the former names too,
+    # so that a group which already has a row is not also reported as missing.
     answered = {name for key in shown if key is not None for name in plan.facts.groups[key].names}
     for key, requests in asking.items():
         group = view.mirror.group_by_name(key)
@@ -170,7 +185,11 @@ def _refused_rows(
 
 
 def _why_refused(view: CacheView, group: Group | None, sources: list[Resource]) -> str:
-    """Name the two usual causes. For any other, the status of the asking object has the reason."""
+    """Return a ", since ..." clause that explains why the account was not added to the group.
+
+    This covers a missing group, and a group that does not allow the namespace of the requesting
+    objects (`sources`). For other causes return "", because the objects' status explains them.
+    """
     if group is None:
         return ", since lldap has no such group"
     owner = view.owner(group)
@@ -181,7 +200,11 @@ def _why_refused(view: CacheView, group: Group | None, sources: list[Resource]) 
 def _ends(
     view: CacheView, plan: AccessPlan, memberships: list[Resource]
 ) -> dict[int, datetime.datetime]:
-    """Return when the account leaves each group, by asking the decision at each future expiry."""
+    """Return the time at which the account will leave each group, by group id.
+
+    The memberships are evaluated again at each future `expiresAt` of the LldapUser and its
+    LldapMemberships. Groups that the account never leaves, or has to leave now, are omitted.
+    """
     account, groups = plan.account, [each.group for each in plan.decisions]
     objects = [*memberships, *filter(None, [account.owner])]
     expiries = {expiry_of(each) for each in objects}

@@ -1,4 +1,8 @@
-"""Reads the cluster and lldap once, into the caches from which the operator decides."""
+"""Reads the cluster and lldap once for the `access` command.
+
+The data goes into the same kinds of caches that the running operator uses, so that the command can
+reuse the operator's membership logic.
+"""
 
 from collections.abc import Iterator
 
@@ -21,12 +25,15 @@ from informers.objects import key_of
 from lldap import Client, Mirror
 from lldap.names import group_key
 
-# These can be large, and say nothing about access.
+# These fields are dropped to save memory. They can be large, and do not affect group memberships.
 _UNUSED = {"spec": ("attributes", "secretTemplate"), "status": ("conditions", "managed")}
 
 
 def read_snapshot(sources: Sources) -> CacheView:
-    """Return what is declared and what lldap has. Raises the errors of both servers."""
+    """Read the Kubernetes objects and all of lldap, and return a view of both.
+
+    Raises ApiFailure if the cluster cannot be read, and LldapError if lldap cannot be read.
+    """
     settings, signer = sources.settings, Signer(sources.hash_key)
     stores = {kind.kind: Store(indexes(kind, settings.instance)) for kind in KINDS}
     listers = {name: Lister(store) for name, store in stores.items()}
@@ -34,8 +41,9 @@ def read_snapshot(sources: Sources) -> CacheView:
     admissions: dict[str, Resource | None] = {}
     for kind in (LLDAP_USER, LLDAP_GROUP, LLDAP_MEMBERSHIP):
         for obj in _objects(sources, kind):
-            # The command has to fit into the operator's Pod, and most objects are generated
-            # memberships. Of those, the decision only needs to know that they were admitted.
+            # Most objects are LldapMemberships generated for spec.groups. Record only that they
+            # exist, which is all that the membership logic needs. This saves memory, because the
+            # command may run within the memory limit of the operator's Pod.
             each = Resource(obj)
             if kind is LLDAP_MEMBERSHIP and (user := _generated_for(cache, each)):
                 admissions[pair(user_id_of(each), group_name_of(each))] = user
@@ -67,7 +75,11 @@ def _objects(sources: Sources, kind: Kind) -> Iterator[Object]:
 
 
 def _generated_for(cache: Cache, membership: Resource) -> Resource | None:
-    """Return the only LldapUser of its account, if that is active and names the group."""
+    """Return the LldapUser for whose spec.groups the LldapMembership was generated, or None.
+
+    Return None unless the account has exactly one LldapUser. That LldapUser must be in the same
+    namespace, must not be paused or in dry-run, and must still list the group.
+    """
     users = cache.by_lldap_name(LLDAP_USER, user_id_of(membership)) if membership.spec else []
     if len(users) != 1 or users[0].namespace != membership.namespace or is_suspended(users[0]):
         return None
