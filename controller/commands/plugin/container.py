@@ -1,4 +1,4 @@
-"""The variables, flags and files that the kubelet would give to the operator's container."""
+"""Resolves the variables, flags and mounted files of the operator's container like the kubelet."""
 
 import base64
 import re
@@ -15,9 +15,10 @@ _RESOURCES = {"configMap": "configmaps", "secret": "secrets"}
 
 
 class Container:
-    """Reads only the ConfigMaps and Secrets that a question needs. Raises DiscoveryError.
+    """The settings and files of the operator's container, resolved from its Deployment.
 
-    All of them are in the Deployment's namespace, and a path never means a file on this machine.
+    ConfigMaps and Secrets are read on demand, and only from the Deployment's namespace. A path is
+    looked up in the container's volumes, never on the local machine. Methods raise DiscoveryError.
     """
 
     def __init__(self, deployment: Object, reader: Reader) -> None:
@@ -33,7 +34,7 @@ class Container:
         return str(self._spec.get("image", ""))
 
     def setting(self, field: str) -> str:
-        """Return the text of a setting from its flag or else its variable, or "" without one."""
+        """Return a setting from the container's flags or else its environment, or "" if unset."""
         flag, found, env = flag_of(field), "", self._spec.get("env", [])
         words = ["", *self._spec.get("command", []), *self._spec.get("args", [])]
         for before, word in pairwise(words):
@@ -62,7 +63,10 @@ class Container:
         return None
 
     def _sources(self, name: str) -> Iterator[tuple[str, Object]]:
-        """Yield the Secrets and ConfigMaps of a volume, first the one that wins."""
+        """Yield the Secrets and ConfigMaps of a volume in reverse order.
+
+        If two sources of a projected volume provide the same path, the later source wins.
+        """
         volume: Object = next((v for v in self._pod.get("volumes", []) if v["name"] == name), {})
         for each in reversed(volume.get("projected", {}).get("sources", [volume])):
             yield from ((kind, each[kind]) for kind in _RESOURCES if kind in each)
@@ -100,7 +104,7 @@ class Container:
         )
 
     def _expand(self, text: str, env: list[Object]) -> str:
-        """Replace `$(NAME)`. As in Kubernetes, `$$` is a `$`, and an unknown name stays."""
+        """Expand `$(NAME)` as Kubernetes does. `$$` becomes `$`, and unknown names are kept."""
 
         def replace(found: re.Match[str]) -> str:
             value = self._variable(found[1], env) if found[1] else "$"

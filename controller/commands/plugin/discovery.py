@@ -1,8 +1,8 @@
-"""Finds the operator's Deployment, also one that is scaled to 0.
+"""Finds the operator's Deployment, even if it is scaled to 0.
 
-Anybody with a namespace can make a Deployment that looks like the operator, and a command would
-then believe its settings. So the search starts from the ClusterRoleBinding that every install has,
-which only an administrator of the cluster can make.
+Any user who controls a namespace can create a Deployment that looks like the operator, and a
+command would then trust its settings. The search therefore starts from the ClusterRoleBinding that
+every installation has, because only a cluster administrator can create that binding.
 """
 
 from collections import defaultdict
@@ -22,12 +22,12 @@ _NAME_IT = "--operator-namespace"
 
 
 class NoOperatorError(DiscoveryError):
-    """The cluster has no operator, or none of the instance that was asked for."""
+    """No operator was found, or none that serves the requested instance."""
 
 
 @dataclass(frozen=True, slots=True)
 class Found:
-    """Holds an operator in the cluster, and the way to its settings."""
+    """An operator found in the cluster. Its settings can be read through `container`."""
 
     deployment: OperatorDeployment
     instance: str
@@ -35,9 +35,10 @@ class Found:
 
 
 def find_operator(reader: Reader, instance: str | None, namespace: str | None) -> Found:
-    """Return the only operator that fits. A `namespace` is trusted as it is.
+    """Find the operator that serves `instance`, or the only operator if `instance` is None.
 
-    Raises DiscoveryError.
+    If the user names a `namespace`, its Deployments are matched by label, without checking for a
+    ClusterRoleBinding. Raises DiscoveryError if no operator or several operators match.
     """
     operators: list[Found] = []
     unread: dict[str, DiscoveryError] = {}
@@ -71,7 +72,7 @@ def find_operator(reader: Reader, instance: str | None, namespace: str | None) -
 
 
 def _bound(reader: Reader) -> Mapping[str, Collection[str]]:
-    """Return the service accounts of all installs, by namespace."""
+    """Return the service accounts in the operators' ClusterRoleBindings, by namespace."""
     try:
         bindings = reader.list("rbac.authorization.k8s.io", "clusterrolebindings")
     except NotAllowedError as error:
@@ -79,7 +80,8 @@ def _bound(reader: Reader) -> Mapping[str, Collection[str]]:
         raise NotAllowedError(*error.permissions, advice=advice) from None
     accounts = defaultdict(set)
     for binding in bindings:
-        # Helm's fullnameOverride changes the name, and an overlay may change the label.
+        # Recognise the operator's binding by either the role's name or a label, because Helm's
+        # fullnameOverride changes the name, and a Kustomize overlay may change the label.
         role = binding["roleRef"]["name"]
         is_ours = _NAME in role or _labels(binding).get("app.kubernetes.io/part-of") == _NAME
         if is_ours and "-reads" in role:

@@ -1,4 +1,4 @@
-"""Reaches the addresses that exist only in the cluster, through `kubectl port-forward`."""
+"""Connects to cluster-internal addresses, such as lldap's Service, with `kubectl port-forward`."""
 
 import errno
 import os
@@ -23,7 +23,10 @@ _SERVICE = re.compile(rf"((?P<pod>[^.]+)\.)?{_SHORT.pattern}\.svc(\..+)?")
 
 
 class ForwardError(OSError):
-    """There is no way to the address. A transport reports this as a connection that failed."""
+    """A port-forward to the address could not be opened.
+
+    This is an OSError so that the HTTP transport reports it like any other failed connection.
+    """
 
     def __init__(self, why: str) -> None:
         super().__init__(errno.EHOSTUNREACH, printable(why))
@@ -33,7 +36,7 @@ class ForwardError(OSError):
 
 
 class PortForward:
-    """Runs one `kubectl port-forward` on a free port of loopback. Raises ForwardError."""
+    """A `kubectl port-forward` process on a free local port. Raises ForwardError if it fails."""
 
     def __init__(self, command: Sequence[str], environ: Mapping[str, str], seconds: float) -> None:
         self.port = 0
@@ -64,20 +67,24 @@ class PortForward:
 
     @property
     def is_running(self) -> bool:
-        """Tell whether it still forwards. kubectl ends when the Pod resets a connection."""
+        """Whether kubectl is still running. It exits when the Pod resets a connection."""
         return self._process.poll() is None
 
     def close(self) -> None:
-        """End kubectl, which may be a script that has started the real program."""
+        """Kill kubectl and its child processes, because `kubectl` may be a wrapper script."""
         for pid in _process_tree(self._process.pid) if self.is_running else ():
             with suppress(ProcessLookupError, PermissionError):
                 os.kill(pid, signal.SIGKILL)
         self._process.kill()
         self._process.wait()
-        self._reader.join(1.0)  # A credential plugin of kubectl may hold the pipe open.
+        # Limit the wait, because a credential plugin of kubectl may keep the output pipe open.
+        self._reader.join(1.0)
 
     def _read(self) -> None:
-        """Read to the end, because kubectl prints a line for each connection."""
+        """Read kubectl's output to learn the local port, and keep reading until the output ends.
+
+        kubectl prints a line for each connection, and would block once the pipe is full.
+        """
         assert self._process.stdout is not None
         with self._process.stdout as lines:
             for line in lines:
@@ -90,9 +97,10 @@ class PortForward:
 
 
 def _process_tree(pid: int) -> list[int]:
-    """List a process and its descendants.
+    """Return the ids of a process and its descendants.
 
-    kubectl gets no process group of its own, where a credential plugin could not use the terminal.
+    Killing a process group would be simpler. But if kubectl ran in its own process group, its
+    credential plugin could not prompt on the terminal.
     """
     try:
         found = subprocess.run(["pgrep", "-P", str(pid)], capture_output=True, check=False)  # noqa: S603, S607 - pgrep has no fixed path
@@ -102,7 +110,7 @@ def _process_tree(pid: int) -> list[int]:
 
 
 class Tunnels:
-    """Reaches a host as the operator's Pod would."""
+    """Interprets host names as the operator's Pod would, and port-forwards to in-cluster hosts."""
 
     def __init__(
         self,
@@ -113,7 +121,7 @@ class Tunnels:
         seconds: float,
     ) -> None:
         self.direct: set[tuple[str, int]] = set()
-        """The addresses that the user gave, which mean what they mean on this machine."""
+        """The addresses from the user's --lldap-url, which are reached without a port-forward."""
         self._reader = reader
         self._operator = operator
         self._context = context
@@ -123,7 +131,11 @@ class Tunnels:
         self._failed: dict[tuple[str, int], ForwardError] = {}
 
     def reach(self, host: str, port: int) -> tuple[str, int]:
-        """Return the address to connect to. Raises ForwardError and DiscoveryError."""
+        """Return the address to connect to in order to reach `host` and `port`.
+
+        For a host inside the cluster, that is the local end of a port-forward, which is opened if
+        necessary. Raises ForwardError and DiscoveryError.
+        """
         address = host, port
         if address in self.direct:
             return address
@@ -175,9 +187,10 @@ class Tunnels:
         return LOOPBACK, forward.port
 
     def _locate(self, host: str) -> tuple[str, str, str] | None:
-        """Return the kind, name and namespace of what a host means, or None if it is outside.
+        """Return the kind, name and namespace to port-forward to, or None for an external host.
 
-        A name of the cluster is not looked up on this machine, where it could be a stranger's.
+        Cluster-internal names are not resolved with the local DNS, where the same name could belong
+        to an unrelated server.
         """
         own = self._operator
         in_the_pod = "deployment", own.name, own.namespace
@@ -191,7 +204,8 @@ class Tunnels:
         if found is None:
             return None
         pod, service, namespace = found.groupdict().get("pod"), found["service"], found["ns"]
-        # A name such as nas.lan means a Service only if there is one, as for the Pod's resolver.
+        # A name such as nas.lan could be the Service `nas` in the namespace `lan`, or an external
+        # host. Like the Pod's DNS resolver, treat it as a Service only if that Service exists.
         is_sure = host.endswith((".svc", ".svc.cluster.local"))
         if not (is_sure or self._reader.get("services", service, namespace)):
             return None

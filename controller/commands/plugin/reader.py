@@ -1,4 +1,4 @@
-"""Reads objects of the cluster, and says which permission is missing when that is refused."""
+"""Reads Kubernetes objects, and names the missing RBAC permission if a request is forbidden."""
 
 from collections.abc import Sequence
 from urllib.parse import quote
@@ -22,7 +22,7 @@ class DiscoveryError(ConfigError):
 
 
 class NotAllowedError(DiscoveryError):
-    """The user lacks permissions."""
+    """The user who runs the command lacks the RBAC permissions in `permissions`."""
 
     def __init__(self, *permissions: Permission, advice: str = "") -> None:
         super().__init__(f"you may not {', '.join(map(str, permissions))}. {ASK_FOR_ROLES}{advice}")
@@ -30,7 +30,7 @@ class NotAllowedError(DiscoveryError):
 
 
 class Reader:
-    """Reads each object once. Raises DiscoveryError."""
+    """Reads Kubernetes objects, and caches the results of `get`. Methods raise DiscoveryError."""
 
     def __init__(self, rest: RestClient) -> None:
         self.rest = rest
@@ -49,7 +49,7 @@ class Reader:
         return self._read[permission]
 
     def list(self, group: str, resource: str, namespace: str = "") -> Sequence[Object]:
-        """Return all objects of a resource. There are none if the server does not serve it."""
+        """List the objects of a resource type, or none if the API server does not serve it."""
         permission = Permission("list", group, resource, namespace=namespace)
         try:
             return [

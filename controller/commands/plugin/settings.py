@@ -9,18 +9,21 @@ from controller.configuration import values
 from controller.configuration.config import VARIABLES, flag_of
 
 _PASSWORD, _PASSWORD_FILE = "lldap_admin_password", "lldap_admin_password_file"
-# These belong to a process, and not to the instance that it serves.
+# Settings with these prefixes configure the operator's own process, such as its logging and ports.
+# A command does not take them from the operator's container.
 _OF_THE_PROCESS = ("kubeconfig", "pod_name", "log_", "metrics_", "health_")
 
 
 def operator_environ(
     found: Found, own: Mapping[str, str], flags: Mapping[str, object], folder: Path
 ) -> dict[str, str]:
-    """Return `own` with the operator's settings in place of the user's. Raises DiscoveryError.
+    """Return the user's environment `own`, with its settings replaced by the operator's settings.
 
-    A setting that is in `flags` is not read. The CA and the hash key are written into `folder`.
+    A setting that the user gave in `flags` is not read from the operator. The operator's CA file
+    and password hash key are copied into `folder`. Raises DiscoveryError.
     """
-    # A variable that was exported for another lldap must not change what a command says of this.
+    # Drop the user's own settings except KUBECONFIG. They may have been exported for another lldap,
+    # and would then make the command's results wrong.
     environ = {
         name: text
         for name, text in own.items()
@@ -36,7 +39,8 @@ def operator_environ(
         if text := found.container.setting(name):
             environ |= _file(found, name, text, folder) if "_file" in name else {name.upper(): text}
     if seconds := flags.get("call_seconds") or own.get("CALL_SECONDS"):
-        # A command holds no Lease that a long call could outlive.
+        # Validation requires calls to be shorter than the leader-election Lease. A command holds no
+        # Lease, so set the longest Lease duration to allow the user's timeout.
         environ |= {"CALL_SECONDS": str(seconds), "LEASE_SECONDS": str(values.MAX_LEASE_SECONDS)}
     if "LLDAP_URL" not in environ and "lldap_url" not in given:
         raise DiscoveryError(f"{found.deployment} does not set LLDAP_URL. Add it to its settings")
@@ -51,7 +55,8 @@ def _file(found: Found, name: str, path: str, folder: Path) -> dict[str, str]:
             f"of that Deployment. Give a copy of the file with {flag_of(name)}, or run the command "
             "in the operator's Pod"
         )
-    if name == _PASSWORD_FILE:  # The password stays in memory.
+    # Pass the admin password as a value, so that it is not written to the local disk.
+    if name == _PASSWORD_FILE:
         try:
             return {_PASSWORD.upper(): values.password_in(content)}
         except ValueError as error:
