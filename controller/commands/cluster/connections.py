@@ -1,4 +1,4 @@
-"""The parts from which `run` and `Servers` make their connections, and lists over them."""
+"""Builds the lldap transport and credentials for commands, and lists objects and lldap entries."""
 
 import enum
 import os
@@ -32,7 +32,7 @@ class Installer(enum.Enum):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class OperatorDeployment:
-    """Describes the Deployment from which a command has its settings."""
+    """The operator's Deployment, which a command has found in the cluster to read its settings."""
 
     namespace: str
     name: str
@@ -41,7 +41,7 @@ class OperatorDeployment:
     replicas: int
     ready_replicas: int
     secrets: tuple[str, ...] = ()
-    """The names of the Secrets that its Pods mount."""
+    """The names of the Secrets that the operator's Pods have as `secret` volumes."""
     installer: Installer = Installer.MANIFEST
 
     def __str__(self) -> str:
@@ -51,7 +51,7 @@ class OperatorDeployment:
 def lldap_transport(
     config: Config, clock: Clock, pool_size: int = 20, reach: Reach = directly
 ) -> HttpTransport:
-    """Return the transport to the lldap of a configuration. Raises ConfigError."""
+    """Build the HTTP transport to the configured lldap URL. Raises ConfigError."""
     try:
         return HttpTransport(
             config.lldap_url,
@@ -65,7 +65,7 @@ def lldap_transport(
 
 
 class AdminCredentials(OwnCredentials):
-    """The operator's account, as it is at the moment of a login."""
+    """The credentials of the operator's lldap account. The password is read again at each login."""
 
     def __init__(self, read_passwords: Callable[[], Sequence[str]], username: str) -> None:
         super().__init__(lambda: Credentials(username, read_passwords()[self._reading]))
@@ -73,7 +73,11 @@ class AdminCredentials(OwnCredentials):
         self._reading = 0
 
     def switch_reading(self) -> bool:
-        """Go on with the other reading of a password that has two; whether it has."""
+        """Switch to the other variant of the password, and return whether there is another.
+
+        A configured password has two variants if it has, for example, a trailing newline: one
+        without the newline and one with it. The session calls this method after a refused login.
+        """
         self._reading = -1 if self._reading == 0 else 0
         return len(self._read_passwords()) > 1
 
@@ -91,9 +95,9 @@ def own_credentials(config: Config) -> AdminCredentials:
 
 
 def opaque_clients(permits: int = 1) -> list[opaque.Client]:
-    """Return a client for each version of OPAQUE.
+    """Return a client for each supported version of OPAQUE, lldap's password protocol.
 
-    `permits` limits the key stretchings that run at once. Raises ConfigError.
+    `permits` limits how many Argon2 hashes are computed at once. Raises ConfigError.
     """
     try:
         ristretto255.load()
@@ -110,9 +114,9 @@ PAGE = 500
 
 
 def listed(rest: RestClient, namespace: str | None) -> Iterator[tuple[Kind, Resource]]:
-    """List our objects in one namespace or in all. A kind that is not served has none.
+    """Yield the objects of the operator's kinds in `namespace`, or in all namespaces for None.
 
-    Raises what the REST client raises.
+    A kind whose CRD is not installed is skipped. Raises ApiFailure.
     """
     scope = "" if namespace is None else f"/namespaces/{namespace}"
     for kind in KINDS:
@@ -126,7 +130,7 @@ def listed(rest: RestClient, namespace: str | None) -> Iterator[tuple[Kind, Reso
 
 
 def pages(source: ListWatch) -> Iterator[ListPage]:
-    """Yield all pages of one list."""
+    """Yield each page of a Kubernetes list request, following the continue tokens."""
     page = source.list("", PAGE, "")
     yield page
     while page.continue_token:
@@ -135,7 +139,10 @@ def pages(source: ListWatch) -> Iterator[ListPage]:
 
 
 def whole_directory(client: Client, own_user: str) -> Directory:
-    """Read all of lldap. Raises NotAdmin if lldap may not show everything to this account."""
+    """Read all accounts and groups from lldap.
+
+    Raises NotAdmin if `own_user` is not in lldap_admin, because the result might be incomplete.
+    """
     directory = client.read_directory()
     if user_key(own_user) in admins_of(directory):
         return directory
@@ -148,5 +155,5 @@ def admins_of(directory: Directory) -> frozenset[str]:
 
 
 def is_forbidden(error: Exception) -> bool:
-    """Tell whether the caller lacks a permission in the cluster."""
+    """Return whether `error` is a Forbidden response from the API server."""
     return isinstance(error, StatusError) and error.kind is StatusKind.FORBIDDEN

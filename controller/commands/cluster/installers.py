@@ -1,4 +1,4 @@
-"""Says where a setting goes, for the installer of the operator that a command has found."""
+"""Builds advice on changing the operator's settings with Helm, Kustomize or a raw manifest."""
 
 import re
 from typing import Final
@@ -25,7 +25,10 @@ CHART_VALUES: Final = {
 
 
 def find_installer(deployment: Object) -> Installer:
-    """Tell the installer by Helm's label, or by the hash that Kustomize adds to a ConfigMap."""
+    """Detect whether Helm, Kustomize or a raw manifest installed the Deployment.
+
+    Helm sets the managed-by label. Kustomize appends a hash to the name of the ConfigMap.
+    """
     labels = deployment["metadata"].get("labels") or {}
     if labels.get("app.kubernetes.io/managed-by") == "Helm":
         return Installer.HELM
@@ -36,7 +39,7 @@ def find_installer(deployment: Object) -> Installer:
 
 
 def how_to_set(operator: OperatorDeployment | None, **settings: str) -> str:
-    """Give the lines to paste, with their place and the step that makes them count."""
+    """Return advice on changing `settings`: the lines to write, the file, and how to apply it."""
     pairs = settings.items()
     if operator is None:
         return f"set {' and '.join(map('='.join, pairs))} ({_PAGE} says where)"
@@ -49,13 +52,17 @@ def how_to_set(operator: OperatorDeployment | None, **settings: str) -> str:
 
 
 def how_to_replace(operator: OperatorDeployment | None, cluster: str) -> str:
-    """Say how a rebuilt cluster gets what its predecessor owned."""
+    """Return advice on how a rebuilt cluster takes over the lldap entries owned by `cluster`."""
     return f"If this cluster replaces that one, {how_to_set(operator, LLDAP_CLUSTER_ID=cluster)}"
 
 
 def locate_settings(operator: OperatorDeployment | None, message: str) -> str:
-    """Say where the settings go that a message names, unless it says so itself."""
-    # The installers mount the passwords and keys, and the kubeconfig is the user's own.
+    """Return advice on where to change the settings that `message` mentions, such as LLDAP_URL.
+
+    Return "" if no operator was found, or the message names no setting or already names the file.
+    """
+    # Skip the settings for passwords and the hash key, because they come from mounted Secrets. The
+    # pattern also skips KUBECONFIG, which is the user's setting and not the operator's.
     words = dict.fromkeys(re.findall(r"\b[A-Z]+_[A-Z_]+\b", message))
     names = [each for each in words if each.lower() in VARIABLES and "PASSWORD" not in each]
     if not names or operator is None or operator.installer.value in message:
@@ -66,7 +73,7 @@ def locate_settings(operator: OperatorDeployment | None, message: str) -> str:
 
 
 def how_to_allow_secrets(operator: OperatorDeployment | None) -> str:
-    """Say how to add the permission to write Secrets, and nothing else, to the installation."""
+    """Return advice on giving the operator the optional permission to write Secrets."""
     return _choose(
         operator,
         helm="set `generatedPasswords.enabled` to true in values.yaml",
@@ -76,7 +83,7 @@ def how_to_allow_secrets(operator: OperatorDeployment | None) -> str:
 
 
 def how_to_get_guards(operator: OperatorDeployment | None) -> str:
-    """Say how to get the setup for one admin."""
+    """Return advice on switching the installation to the `one-admin` setup."""
     return _choose(
         operator,
         helm="set `setup: one-admin` in values.yaml",

@@ -1,4 +1,4 @@
-"""The rights in Kubernetes that an operator needs, by its configuration, and which it lacks."""
+"""Lists the RBAC permissions that the operator needs, and checks them with access reviews."""
 
 import logging
 from collections.abc import Iterator
@@ -23,7 +23,10 @@ _LOG = logging.getLogger("controller.commands.rights")
 
 @dataclass(frozen=True, slots=True)
 class Permission:
-    """One verb on one resource; no `namespace` is the whole cluster, no `name` any object."""
+    """An RBAC permission for one verb on one resource.
+
+    An empty `namespace` means the whole cluster, and an empty `name` means any object.
+    """
 
     verb: str
     group: str
@@ -41,27 +44,28 @@ class Permission:
 
     @property
     def for_deletions(self) -> bool:
-        """Whether its lack stays unnoticed until something is to be deleted or revoked."""
+        """Whether the operator needs this permission only once it has to delete or revoke."""
         return self.verb == "delete" or self.resource in {"namespaces", "customresourcedefinitions"}
 
     def remedy(self, operator: OperatorDeployment | None = None) -> str:
-        """Say what gives it to the operator."""
+        """Return advice on how to grant this permission to the operator."""
         writes = self.resource == "secrets" and self.verb in {"patch", "delete"}
         return how_to_allow_secrets(operator) if writes else HOW_TO_GRANT
 
 
 def needed(config: Config) -> Iterator[Permission]:
-    """The rights that an operator of this configuration needs, each once."""
+    """Yield each RBAC permission that an operator with this configuration needs."""
     for namespace in _watched_namespaces(config):
         yield from _watching(namespace)
     virtual = config.lldap_virtual_group_namespace
     yield Permission("create", GROUP, LLDAP_GROUP.plural, namespace=virtual)
-    for kind in KINDS:  # a CRD that is being deleted is an uninstall
+    # The operator reads its CRDs to distinguish an uninstall from the deletion of single objects.
+    for kind in KINDS:
         crds = "customresourcedefinitions"
         yield Permission("get", "apiextensions.k8s.io", crds, name=kind.crd_name)
     unnamed = {"kube-system"} if config.lldap_cluster_id is None else set()
     for name in sorted({config.pod_namespace} | unnamed):
-        # The API server takes the request for one namespace as one in it.
+        # The API server authorizes a GET of a Namespace as a request within that same namespace.
         yield Permission("get", "", "namespaces", namespace=name, name=name)
     if config.leader_elect:
         leases, name = (
@@ -85,7 +89,8 @@ def _watching(namespace: str) -> Iterator[Permission]:
         for verb in ("get", "list", "watch", "patch", OPERATE_VERB):
             yield Permission(verb, GROUP, kind.plural, namespace=namespace)
         yield Permission("patch", GROUP, kind.plural, "status", namespace)
-    for verb in ("create", "delete"):  # for spec.groups of users
+    # The operator creates and deletes LldapMemberships for the names in an LldapUser's spec.groups.
+    for verb in ("create", "delete"):
         yield Permission(verb, GROUP, LLDAP_MEMBERSHIP.plural, namespace=namespace)
     for verb in ("get", "list", "watch"):
         yield Permission(verb, "", "secrets", namespace=namespace)
@@ -96,7 +101,11 @@ def _watching(namespace: str) -> Iterator[Permission]:
 def needed_for_generated_secrets(
     config: Config, rest: RestClient, operator: OperatorDeployment | None = None
 ) -> Iterator[Permission]:
-    """To create Secrets is optional; where the caller may, it needs these. Raises ApiFailure."""
+    """Yield the permissions to patch and delete Secrets wherever the operator may create them.
+
+    Creating Secrets for generated passwords is optional, but an operator that creates them must
+    also maintain them. Raises ApiFailure.
+    """
     for namespace in _watched_namespaces(config):
         if may_create_secrets(rest, namespace, operator):
             for verb in ("patch", "delete"):
@@ -106,16 +115,16 @@ def needed_for_generated_secrets(
 def may_create_secrets(
     rest: RestClient, namespace: str, operator: OperatorDeployment | None
 ) -> bool:
-    """Tell whether the operator can generate passwords there. Raises ApiFailure."""
+    """Return whether the operator may create Secrets in `namespace`. Raises ApiFailure."""
     return is_allowed(rest, Permission("create", "", "secrets", namespace=namespace), operator)
 
 
 def is_allowed(
     rest: RestClient, permission: Permission, operator: OperatorDeployment | None = None
 ) -> bool:
-    """Whether the operator has the right. Raises ApiFailure.
+    """Return whether the operator's service account has the permission. Raises ApiFailure.
 
-    The caller counts as the operator, unless a command has found one in the cluster.
+    If `operator` is None, check the identity that `rest` authenticates as instead.
     """
     if operator is None:
         return is_caller_allowed(rest, permission)
@@ -128,7 +137,7 @@ def is_allowed(
 
 
 def is_caller_allowed(rest: RestClient, permission: Permission) -> bool:
-    """Whether the caller has the right. Raises ApiFailure."""
+    """Return whether the caller's own Kubernetes user has the permission. Raises ApiFailure."""
     return _review(rest, "SelfSubjectAccessReview", permission, {})
 
 
@@ -140,7 +149,11 @@ def _review(rest: RestClient, kind: str, permission: Permission, subject: Object
 
 
 class DeletionPermissionsCheck:
-    """Logs at the start which rights for deletions are missing, and when they come. One thread."""
+    """Logs at startup which of the RBAC permissions for deletions the operator lacks.
+
+    Without this check, the lack would go unnoticed until the first deletion. The check repeats
+    until all these permissions are granted. It is not thread-safe.
+    """
 
     def __init__(self, config: Config, rest: RestClient) -> None:
         self._config = config
@@ -148,7 +161,7 @@ class DeletionPermissionsCheck:
         self._missing: set[Permission] = set()
 
     def step(self) -> float:
-        """Ask the API server; returns the seconds until the next step."""
+        """Check the permissions, log changes, and return the seconds until the next check."""
         config, rest = self._config, self._rest
         try:
             permissions = [*needed(config), *needed_for_generated_secrets(config, rest)]
