@@ -1,1 +1,7 @@
-"""Prints: streams, colour, progress, names and tables."""
+"""Helpers for the output of commands.
+
+Commands print results with `say`, and errors and advice with `complain`. Both are in `output.py`,
+which is the file to read first. `text.py` formats names and tables, and escapes control characters
+so that a name from lldap cannot manipulate the terminal. `colour.py` adds colour, and `progress.py`
+shows a progress line while a command is slow.
+"""

@@ -1,4 +1,4 @@
-"""Colours the lines of a plan and of `doctor` by their first word."""
+"""Colours the output of `plan` and `doctor`, depending on how each line begins."""
 
 import re
 from collections.abc import Callable, Mapping
@@ -7,7 +7,7 @@ from typing import Final, TextIO
 _RED, _GREEN, _YELLOW, _CYAN, _ALARM = "31", "32", "33", "36", "1;31"
 
 Colours = Mapping[str, str]
-"""The colour for what each pattern matches at the start of a line."""
+"""Maps a regular expression to the ANSI colour for the text that it matches at a line's start."""
 
 PLAN: Final[Colours] = {
     r"\+ .*": _GREEN,
@@ -27,14 +27,14 @@ DOCTOR: Final[Colours] = {
 
 
 def can_draw(stream: TextIO | None, environ: Mapping[str, str]) -> bool:
-    """Tell whether the stream is a terminal that understands escape sequences."""
+    """Return whether the stream is a terminal that understands escape sequences."""
     return stream is not None and stream.isatty() and environ.get("TERM") != "dumb"
 
 
 def coloured(
     say: Callable[[str], None], colours: Colours, stream: TextIO, environ: Mapping[str, str]
 ) -> Callable[[str], None]:
-    """Return a `say` that adds colour, if it writes to a terminal and NO_COLOR is not set."""
+    """Wrap the print function `say` to add colour, if `stream` is a terminal and NO_COLOR unset."""
     if environ.get("NO_COLOR") or not can_draw(stream, environ):
         return say
 

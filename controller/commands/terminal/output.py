@@ -1,4 +1,4 @@
-"""Standard output that remembers a failed write, so that the exit code can tell of it."""
+"""Prints a command's output, and turns a failed write to stdout into a non-zero exit code."""
 
 import errno
 import os
@@ -9,11 +9,16 @@ from contextlib import redirect_stdout, suppress
 from typing import Any, TextIO, cast
 
 OUTPUT_LOST = 3
-NO_READER = 128 + signal.SIGPIPE  # what a shell reports for kubectl in `kubectl get … | head`
+NO_READER = 128 + signal.SIGPIPE
+"""The exit code if stdout is a closed pipe. kubectl ends the same way in `kubectl get … | head`."""
 
 
 class Stream:
-    """Passes each use of a stream through `guard`, which is called with the use."""
+    """A wrapper of a text stream that runs each write and flush through the callback `guard`.
+
+    `guard` receives the operation as a function without arguments. It must call that function and
+    return the result, and may for example hold a lock or record errors meanwhile.
+    """
 
     def __init__(self, stream: TextIO | None, guard: Callable[[Callable[[], Any]], Any]) -> None:
         self._stream = stream
@@ -27,17 +32,17 @@ class Stream:
         return int(self._guard(lambda: self._open().write(text)))
 
     def writelines(self, lines: Iterable[str]) -> None:
-        """Write each text. Raises OSError."""
+        """Write each of the lines, without adding line breaks. Raises OSError."""
         for line in lines:
             self.write(line)
 
     def flush(self) -> None:
-        """Write what is buffered. Raises OSError."""
+        """Flush the underlying stream. Raises OSError."""
         if self._stream is not None:
             self._guard(self._stream.flush)
 
     def isatty(self) -> bool:
-        """Tell whether the stream is a terminal."""
+        """Return whether the stream is a terminal."""
         return self._stream is not None and self._stream.isatty()
 
     def _open(self) -> TextIO:
@@ -47,7 +52,7 @@ class Stream:
 
 
 def with_checked_output(program: str, command: Callable[[], int]) -> int:
-    """Run a command, and return its exit code unless some of its output was lost."""
+    """Run a command and return its exit code, or an error code if writing to stdout failed."""
     failures: list[OSError] = []
 
     def remember(use: Callable[[], object]) -> object:
@@ -61,7 +66,8 @@ def with_checked_output(program: str, command: Callable[[], int]) -> int:
     with redirect_stdout(cast("TextIO", checked)):
         try:
             code = command()
-        except SystemExit as end:  # This is how argparse ends after --help.
+        except SystemExit as end:
+            # argparse raises SystemExit after --help. Check that the help text was written too.
             with suppress(OSError):
                 checked.flush()
             if end.code or not failures:
@@ -71,19 +77,27 @@ def with_checked_output(program: str, command: Callable[[], int]) -> int:
             checked.flush()
     if not failures:
         return code
-    if sys.stdout is not None:  # Python would try again at its end, and print a traceback.
+    # Point stdout at /dev/null. Otherwise Python would retry the failed write when it exits, and
+    # print an exception.
+    if sys.stdout is not None:
         with open(os.devnull, "w") as null:  # noqa: PTH123 - pathlib is slow to import
             os.dup2(null.fileno(), sys.stdout.fileno())
-    if code == OUTPUT_LOST:  # `export` has said so itself.
+    # A command that returns this code, such as `export`, has already reported its own failure.
+    if code == OUTPUT_LOST:
         return code
-    if failures[0].errno == errno.EPIPE:  # The reader has left, and needs no message.
+    # The next program in the pipeline, such as `head`, has exited. That needs no error message.
+    if failures[0].errno == errno.EPIPE:
         return code if code or is_help else NO_READER
     complain(f"{program}: the output is incomplete: standard output: {failures[0].strerror}")
     return OUTPUT_LOST
 
 
 def say(line: str, *, flush: bool = True) -> None:
-    """Print a line. Without a reader or room the command goes on, so its work is not half done."""
+    """Print a line on standard output, and ignore write errors.
+
+    A closed pipe or a full disk must not stop a command halfway through its changes.
+    `with_checked_output` still records the error, and sets the exit code.
+    """
     with suppress(OSError):
         sys.stdout.write(f"{line}\n")
         if flush:

@@ -1,4 +1,4 @@
-"""The line on a terminal that shows what a slow command has done so far."""
+"""A progress line that shows how long a command has run, and how many requests it has sent."""
 
 import sys
 import threading
@@ -17,9 +17,9 @@ _ERASE = "\r\x1b[K"
 
 
 class Progress:
-    """Draws the line when a command has printed nothing for two seconds. It is thread-safe.
+    """Draws a progress line when a command has printed nothing for two seconds. Thread-safe.
 
-    It counts requests as the metrics of a REST client and of a session with lldap.
+    To count requests, pass this object as `metrics` to the REST client and to the lldap session.
     """
 
     def __init__(self, command: str, terminal: TextIO, clock: Clock) -> None:
@@ -28,7 +28,8 @@ class Progress:
         self._clock = clock
         self._began = self._printed = clock.monotonic()
         self._requests: Counter[str] = Counter()
-        self._lock = threading.RLock()  # held while anything writes to the terminal
+        # Every write to the terminal holds this lock, so output and progress line do not mix.
+        self._lock = threading.RLock()
         self._is_drawn = False
 
     def request(self, **_: object) -> None:
@@ -44,7 +45,7 @@ class Progress:
         self.observe_call("login", outcome, 0.0)
 
     def step(self) -> float:
-        """Draw the line if it is due, and return the seconds until the next step."""
+        """Draw the progress line if output has paused. Return the seconds until the next call."""
         with self._lock:
             now = self._clock.monotonic()
             if now - self._printed >= QUIET_SECONDS:
@@ -52,13 +53,14 @@ class Progress:
                     f"{counted(n, 'request')} to {to}" for to, n in dict(self._requests).items()
                 ]
                 message = ", ".join([f"working for {now - self._began:.0f} s", *sent])
-                # Without wrapping, a narrow terminal keeps it on the one line that is erased.
+                # Turn off line wrapping while drawing. On a narrow terminal the text would
+                # otherwise take several rows, and only the last row would be erased.
                 self._draw(f"\x1b[?7l{self._command}: {message}\x1b[?7h")
         return STEP_SECONDS
 
     @contextmanager
     def hidden(self) -> Iterator[None]:
-        """Leave the terminal to the block."""
+        """Erase the progress line, and keep it hidden during the `with` block."""
         with self._lock:
             if self._is_drawn:
                 self._draw("")
@@ -69,7 +71,7 @@ class Progress:
 
     @contextmanager
     def shown(self) -> Iterator[None]:
-        """Show the line during the block, out of the way of whatever the block prints."""
+        """Show the progress line during the `with` block, and erase it before any other output."""
         ended = threading.Event()
 
         def run() -> None:

@@ -1,4 +1,4 @@
-"""Names and numbers as commands print them."""
+"""Formats names, numbers and tables for the output of commands."""
 
 import json
 import re
@@ -6,26 +6,31 @@ import unicodedata
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-SHOWN: Final = 20  # names in a list
+SHOWN: Final = 20
+"""How many names a printed list shows before it ends with `and N more`."""
 
-# What YAML takes for a line's end, a byte order mark or no character at all.
+# Matches the characters that need escaping in a quoted YAML string: line breaks, the byte order
+# mark, control characters, and code points that YAML does not allow.
 _NOT_IN_YAML: Final = re.compile(
     r"[^\x20-\x7e\xa0-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]|[\u2028\u2029\ufeff]"
 )
 
 
 def printable(text: str) -> str:
-    """`text` on one line, with nothing in it that could steer a terminal or hide."""
+    """Return `text` with line breaks, control characters and other unprintable characters escaped.
+
+    Otherwise a name from lldap or the cluster could send escape sequences to the terminal.
+    """
     return text if text.isprintable() else "".join(map(_escaped, text))
 
 
 def quoted(text: str) -> str:
-    """`text` in quotes, as YAML reads it: on one line, without control characters."""
+    """Return `text` as a double-quoted YAML string on one line, with control characters escaped."""
     return _NOT_IN_YAML.sub(lambda found: _escaped(found[0]), json.dumps(text, ensure_ascii=False))
 
 
 def width(text: str) -> int:
-    """The columns that a printable `text` takes on a terminal."""
+    """Return how many terminal columns `text` takes. It must contain no control characters."""
     if text.isascii():
         return len(text)
     letters = (each for each in text if unicodedata.category(each) not in {"Mn", "Me"})
@@ -33,29 +38,33 @@ def width(text: str) -> int:
 
 
 def padded(text: str, columns: int) -> str:
-    """A printable `text` with the blanks that fill so many columns."""
+    """Pad `text` with spaces on the right until it takes `columns` terminal columns."""
     return text + " " * (columns - width(text))
 
 
 def counted(number: int, thing: str) -> str:
-    """`3 groups`, `1 group`."""
+    """Format a number with a singular or plural noun, such as `1 group` or `3 groups`."""
     return f"{number} {thing}" if number == 1 else f"{number} {thing}s"
 
 
 def duration(seconds: float) -> str:
-    """`5 minutes`, `90 seconds`."""
+    """Format a duration in whole minutes if possible, such as `5 minutes` or `90 seconds`."""
     minutes, rest = divmod(round(seconds), 60)
     return counted(round(seconds), "second") if rest else counted(minutes, "minute")
 
 
 def list_names(names: Sequence[str]) -> str:
-    """Join the first names with commas, and count the rest."""
+    """Join up to SHOWN names with commas, and add "and N more" if there are others."""
     more = f" and {len(names) - SHOWN} more" if len(names) > SHOWN else ""
     return f"{', '.join(names[:SHOWN])}{more}"
 
 
 def name_or_placeholder(names: Sequence[str]) -> str:
-    """Return the only name. Among several, the reader has to choose whom a command is to hit."""
+    """Return the name if there is exactly one, or the placeholder NAME if there are several.
+
+    The result goes into a recommended command line. With several names, the user has to choose
+    which of them the command should act on.
+    """
     return "NAME" if names[1:] else names[0]
 
 
@@ -67,7 +76,7 @@ def _escaped(character: str) -> str:
 
 
 def table(lines: Sequence[Sequence[str]]) -> Iterator[str]:
-    """Yield the lines with their cells in columns."""
+    """Yield each row as one line of text, with the cells aligned in columns."""
     columns = range(len(lines[0]))
     widths = [max(width(printable(line[column])) for line in lines) for column in columns]
     for line in lines:
