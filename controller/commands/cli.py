@@ -1,4 +1,7 @@
-"""The command line of `lldap-operator`. It imports only what the command at hand needs."""
+"""Parses the command line of `lldap-operator` or `kubectl lldap`, and runs the chosen command.
+
+Many imports are inside functions, so that help and shell completion start quickly.
+"""
 
 # ruff: noqa: PLC0415
 
@@ -15,18 +18,22 @@ from controller.commands.table import COMMANDS, PLUGIN, PROGRAM
 from controller.commands.terminal.output import complain, say, with_checked_output
 from controller.version import VERSION
 
-# Every cached object is a tree of dicts that hold no cycles: by Python's own thresholds two thirds
-# of the CPU time of reading a long list goes into collections that find nothing.
+# Run Python's garbage collector less often than by default. Kubernetes objects are trees of dicts
+# without reference cycles. With the default thresholds, two thirds of the CPU time for listing many
+# objects goes into collections that free nothing.
 GC_THRESHOLDS = (50_000, 20, 100)
 
 
 def main(argv: Sequence[str] | None = None, program: str = PROGRAM) -> int:
-    """Run a command; the exit code."""
+    """Run the command that `argv` names, and return its exit code."""
     words = command_first(sys.argv[1:] if argv is None else argv)
-    if program == PLUGIN:  # A container that has lost its arguments must not end with 0.
+    # Without arguments, `kubectl lldap` prints its help. `lldap-operator` fails instead, because a
+    # container whose arguments are missing must not exit with 0.
+    if program == PLUGIN:
         words = words or ["--help"]
     if isinstance(sys.stdout, io.TextIOWrapper):
-        sys.stdout.reconfigure(errors="backslashreplace")  # names in any script, in any locale
+        # Escape the characters of a name that the locale cannot encode, instead of failing.
+        sys.stdout.reconfigure(errors="backslashreplace")
     return with_checked_output(program, lambda: _command(words, program))
 
 
@@ -73,7 +80,8 @@ def _run(arguments: argparse.Namespace) -> int:
     module = import_module(f"controller.commands.{COMMANDS[arguments.command].module}")
     servers = None
     try:
-        if arguments.command == "run":  # The operator has connections of its own.
+        # `run` opens its own connections, so it needs no `Servers` object.
+        if arguments.command == "run":
             return int(module.main(arguments))
         from controller.commands.servers import open_servers
 
@@ -87,5 +95,9 @@ def _run(arguments: argparse.Namespace) -> int:
 
 
 def _parser() -> argparse.ArgumentParser:
-    """Return the whole parser. The check of released flags finds it here in every release."""
+    """Return the parser with the flags of all commands.
+
+    Keep this function's name. A compatibility test calls it in each release, to verify that no
+    released flag has been removed.
+    """
     return new_parser()

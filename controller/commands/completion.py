@@ -1,4 +1,4 @@
-"""Completion of commands and options, by argcomplete."""
+"""Tab completion of commands and options for shells and kubectl, based on argcomplete."""
 
 import argparse
 import os
@@ -12,22 +12,24 @@ from controller.commands.table import PROGRAM
 
 
 def shell_code(shell: str) -> str:
-    """Return the script that makes a shell ask the programs for completions."""
+    """Return the shell script that enables completion for lldap-operator and kubectl-lldap."""
     return argcomplete.shellcode([PROGRAM, "kubectl-lldap"], shell=shell)
 
 
 def complete_for_shell(parser: argparse.ArgumentParser) -> None:
-    """If that script is asking, answer it and end the process."""
+    """Print completions and exit, if the shell's completion script started this process."""
     argcomplete.autocomplete(parser, always_complete_options=False)
 
 
 def complete_for_kubectl(parser: argparse.ArgumentParser, words: Sequence[str]) -> None:
-    """Print what may replace the last word, one to a line, as kubectl's completion reads it."""
+    """Print the completions of the last word, one per line, as kubectl expects from a plugin."""
     *before, last = words or [""]
-    if last.startswith("--") and "=" in last:  # kubectl puts the option in front again.
+    # For `--option=value`, complete only the value, because kubectl adds `--option=` itself.
+    if last.startswith("--") and "=" in last:
         option, _, last = last.partition("=")
         before.append(option)
-    # A quote that is still open keeps the word unfinished, and the answers unescaped.
+    # Put an unclosed quote before the last word. argcomplete then treats that word as unfinished,
+    # and does not shell-escape the completions.
     line = f"{shlex.join(['lldap', *before])} '{last}"
     os.environ.update(
         _ARGCOMPLETE="1", _ARGCOMPLETE_IFS="\n", COMP_LINE=line, COMP_POINT=str(len(line))
@@ -38,5 +40,6 @@ def complete_for_kubectl(parser: argparse.ArgumentParser, words: Sequence[str]) 
         output_stream=sys.stdout,
         exit_method=lambda _code: None,
         append_space=False,
-        default_completer=argcomplete.SuppressCompleter(),  # Then the shell completes file names.
+        # Suggest nothing for free-form values, so that the shell falls back to file names.
+        default_completer=argcomplete.SuppressCompleter(),
     )

@@ -1,4 +1,8 @@
-"""`deletions` lists the deletions that the guard holds, and confirms all or some of them."""
+"""The `deletions` command, which lists held deletions and confirms all or some of them.
+
+When many objects are deleted at once, the guard against mass deletion holds the deletions. The
+accounts keep their passwords, and the groups their members, until an administrator confirms.
+"""
 
 import argparse
 from collections.abc import Sequence
@@ -39,7 +43,7 @@ Held = tuple[Entry, RecycleState]
 
 
 class NotHeldError(Exception):
-    """A name means no held entry, or two."""
+    """A name given with --confirm matches no held deletion, or more than one."""
 
 
 def main(arguments: argparse.Namespace, servers: Servers) -> int:
@@ -93,7 +97,11 @@ def _run(arguments: argparse.Namespace, servers: Servers, directory: Directory) 
 
 
 def _retained_with(held: Sequence[Held], directory: Directory, settings: Settings) -> list[str]:
-    """Name the accounts that stay in use although their objects went in a held deletion."""
+    """Return the retained accounts whose LldapUsers were deleted along with the held deletions.
+
+    A retained account stays in lldap after its LldapUser is deleted. It can still log in even if
+    the held deletions are confirmed. Accounts that are already locked out are not returned.
+    """
     users = [each for each in directory.users if noted_owner(each) and not seems_locked_out(each)]
     moments = {state.deleted_at for _, state in held}
     return sorted({name_of(e) for at in moments for _, e in deleted_near(settings, users, at)})
@@ -154,7 +162,11 @@ def _list(held: Sequence[Held], directory: Directory, instance: str) -> None:
 
 
 def _confirm(servers: Servers, held: Sequence[Held]) -> None:
-    """Write only the bin's attribute, which means nothing if the entry was restored meanwhile."""
+    """Confirm the held deletions, by updating the recycle bin attribute of each account or group.
+
+    The operator carries out the deletions later. If a new object has restored an entry meanwhile,
+    the operator ignores this attribute, because it contains the uid of the deleted object.
+    """
     complain(servers.describe())
     for entry, state in held:
         confirmed = state.confirm(servers.clock.now())
@@ -174,7 +186,11 @@ def _confirm(servers: Servers, held: Sequence[Held]) -> None:
 
 
 def _request_full_refresh(servers: Servers) -> None:
-    """Have all of lldap read now, since a poll skips the attributes of accounts with photos."""
+    """Make the operator read all of lldap now, by annotating the LldapGroup of lldap_admin.
+
+    The operator's regular poll skips the attributes of accounts with photos, so it could miss a
+    confirmation until the next resync.
+    """
     path = Kube(servers.rest).path(LLDAP_GROUP.kind, *admin_group_key(servers.settings).split("/"))
     body = {"metadata": {"annotations": {RECONCILE_AT_ANNOTATION: servers.clock.now().isoformat()}}}
     try:

@@ -1,4 +1,4 @@
-"""Builds the parser of the command line from the table of commands."""
+"""Builds the argparse parser from the table of commands in `table.py`."""
 
 import argparse
 from collections.abc import Collection, Sequence
@@ -9,11 +9,13 @@ from controller.commands.flags.values import namespace, not_empty
 from controller.commands.table import COMMANDS, PROGRAM, Command
 from controller.version import VERSION
 
-MISTAKE = 2  # exit code: the configuration, or the command line, cannot be used
+MISTAKE = 2
+"""The exit code for an invalid configuration or command line."""
 _OF_KUBECTL = ("--context", "--kubeconfig", "--namespace", "-n")
 SHELLS = ("bash", "zsh")
 
-# The settings that the help of a command shows, with their value and a short meaning.
+# The settings that appear in a command's --help, each with its metavar and help text. The first
+# table is for commands that use a cluster, and the second for commands that only read files.
 _OF_THE_CLUSTER = {
     "lldap_instance": ("NAME", "The operator's instance, if there are several."),
     "kubeconfig": ("FILE", "The kubeconfig to use."),
@@ -26,13 +28,13 @@ _OF_FILES = {
 
 
 class _Formatter(argparse.HelpFormatter):
-    """Keeps the lines of a text that has several, such as a list of examples."""
+    """A help formatter that keeps line breaks, for example in a list of examples."""
 
     def __init__(self, prog: str) -> None:
         super().__init__(prog, max_help_position=26)
 
     def _format_action_invocation(self, action: argparse.Action) -> str:
-        """Name the value once, as Python does since 3.13: `-n, --namespace NAME`."""
+        """Show an option's metavar only once, as Python 3.13 does: `-n, --namespace NS`."""
         if len(action.option_strings) < 2:
             return super()._format_action_invocation(action)
         last = super()._format_action_invocation(action).rpartition(", ")[2]
@@ -45,18 +47,22 @@ class _Formatter(argparse.HelpFormatter):
 
 
 class _Parser(argparse.ArgumentParser):
-    """Says what is wrong in one line; the usage, which is a screenful, only when asked for it."""
+    """A parser that reports an error in one line, without argparse's long usage text."""
 
     def __init__(self, *args: Any, **kwargs: Any) -> None:  # noqa: ANN401 - as argparse takes them
         super().__init__(*args, **{"allow_abbrev": False, "formatter_class": _Formatter, **kwargs})
-        self.register("type", None, not_empty)  # This applies to options that name no type.
+        # Reject an empty value for every option that is declared without a `type`.
+        self.register("type", None, not_empty)
 
     def error(self, message: str) -> NoReturn:
         self.exit(MISTAKE, f"{self.prog}: {message}; see {self.prog} --help\n")
 
 
 class _CommandParser(_Parser):
-    """Takes paths on both sides of an option, and refuses a mistake under the command's name."""
+    """The parser of one command, which accepts paths both before and after an option.
+
+    It reports unknown arguments itself, so that the error points to this command's --help.
+    """
 
     def parse_known_args(self, args: Any = None, namespace: Any = None) -> Any:  # noqa: ANN401
         found, rest = super().parse_known_args(args, namespace)
@@ -76,9 +82,10 @@ class _CommandParser(_Parser):
 def new_parser(
     program: str = PROGRAM, only: Collection[str] = COMMANDS, *, runs: bool = True
 ) -> argparse.ArgumentParser:
-    """Return the parser. Only the commands in `only` get their flags.
+    """Build the parser for all commands, but add flags only to the commands named in `only`.
 
-    Unless a command `runs`, it has no hidden settings and parses no value: both are slow to load.
+    Pass `runs=False` for help and completion. Commands other than `run` then get no hidden flags
+    for settings, and do not validate values, because the code for both is slow to import.
     """
     parser: argparse.ArgumentParser = _Parser(
         program,
@@ -94,7 +101,9 @@ def new_parser(
         metavar="COMMAND",
         parser_class=_CommandParser,
     )
-    commands.type = str  # Else an empty value of any option would be blamed on COMMAND.
+    # argparse applies this type to every word from the command onwards. With `not_empty`, an empty
+    # value of any option would be reported as an error in COMMAND.
+    commands.type = str
     parser.set_defaults(program=program)
     for name, command in COMMANDS.items():
         own = commands.add_parser(
@@ -130,13 +139,14 @@ def new_parser(
     )
     topics = commands.add_parser("help", help="show the help of a command")
     topics.add_argument("topic", nargs="?", choices=list(commands.choices), metavar="COMMAND")
-    for each in (parser, completion, version, topics):  # An alias may add these to every line.
+    # Accept and ignore kubectl's options, because a shell alias may add them to every command.
+    for each in (parser, completion, version, topics):
         each.add_argument(*_OF_KUBECTL, dest="ignored", help=argparse.SUPPRESS)
     return parser
 
 
 def _add_flags(parser: argparse.ArgumentParser, command: Command) -> None:
-    """Add what the help of a command shows."""
+    """Add the usage line, the examples and the flags that appear in the command's --help."""
     parser.usage = f"%(prog)s [OPTIONS] {command.operands}".rstrip()
     examples = [f"  {parser.prog} {each}".rstrip() for each in command.examples]
     parser.epilog = "\n".join(["examples:", *examples, "", parser.epilog or ""])
@@ -153,7 +163,8 @@ def _add_flags(parser: argparse.ArgumentParser, command: Command) -> None:
             "--context", metavar="NAME", help="The context of the kubeconfig to use."
         )
     if command.finds_operator:
-        # Where a command has no namespace of objects, -n is the operator's, as in flux.
+        # If the command does not use -n to select objects, -n names the operator's namespace. The
+        # flux CLI uses -n in the same way.
         parser.add_argument(
             *([] if "namespace" in _destinations(parser) else ["-n", "--namespace"]),
             "--operator-namespace",
@@ -165,7 +176,7 @@ def _add_flags(parser: argparse.ArgumentParser, command: Command) -> None:
 
 
 def _add_hidden_settings(parser: argparse.ArgumentParser, command: Command) -> None:
-    """Accept the other settings, which `run --help` lists."""
+    """Add hidden flags for the command's remaining settings. `run --help` documents them."""
     from controller.configuration.config import VARIABLES, flag_of  # noqa: PLC0415 - slow
 
     shown = _destinations(parser)
@@ -183,14 +194,16 @@ def _actions(parser: argparse.ArgumentParser) -> list[argparse.Action]:
 
 
 def command_first(words: Sequence[str]) -> list[str]:
-    """Move the options that kubectl also takes before its command behind the command.
+    """Move leading --context, --kubeconfig and --namespace options behind the command.
 
-    Without a command, no word is left.
+    For example, `--context prod doctor` becomes `doctor --context prod`. Return an empty list if
+    there is no command.
     """
     start = 0
     while start < len(words):
         option, has_value, _ = words[start].partition("=")
-        if option.startswith("-n"):  # The value may follow without a blank.
+        # The value of -n may be attached to the option, as in `-npeople`.
+        if option.startswith("-n"):
             option, has_value = "-n", words[start][2:]
         if option not in _OF_KUBECTL:
             return [words[start], *words[:start], *words[start + 1 :]]

@@ -1,4 +1,4 @@
-"""`lldap-operator purge` deletes one user or group in the recycle bin at once."""
+"""The `purge` command, which permanently deletes one account or group in the recycle bin."""
 
 import argparse
 from collections.abc import Callable, Iterator
@@ -65,7 +65,7 @@ def main(arguments: argparse.Namespace, servers: Servers) -> int:
 
 
 class Purge:
-    """Deletes an entry only if it is in the recycle bin of this cluster and instance."""
+    """Deletes an account or group, if it is in the recycle bin of this cluster and instance."""
 
     def __init__(
         self,
@@ -126,7 +126,10 @@ class Purge:
             return None
 
     def _find_group(self, name: str) -> Entry | None:
-        """Find the group by its former or present name: the last deleted, preferably ours."""
+        """Find a group in the recycle bin by its original or its current name.
+
+        If several groups match, prefer those of this operator, and then the most recently deleted.
+        """
         states = ((each, recycle_state(each)) for each in self._client.read_directory().groups)
         found = [
             (state.is_of(self._settings), state.deleted_at, group.id)
@@ -136,10 +139,11 @@ class Purge:
         return self._client.group(max(found)[-1]) if found else None
 
     def _refusal(self, entry: Entry, state: RecycleState) -> str:
-        """Say why the entry must stay, or return an empty text."""
+        """Return why the account or group must not be purged, or "" if it may be purged."""
         stay, owner_attr = describe_stay(entry, state), state.owner_attr
         if owner_attr.instance != self._settings.instance:
-            # The flag also names the default instance, because LLDAP_INSTANCE may say another.
+            # Recommend --lldap-instance even for the default instance, because the user's
+            # LLDAP_INSTANCE variable may select a different instance.
             command_args = (
                 *entry_option(kind_of(entry), state.name),
                 "--lldap-instance",
@@ -161,7 +165,7 @@ class Purge:
         )
 
     def _restore_candidates(self, entry: Entry, state: RecycleState) -> Iterator[Resource]:
-        """Yield the objects that will restore the entry, also after a pause."""
+        """Yield the objects, even paused ones, that would restore `entry` from the recycle bin."""
         namespaces = {state.owner_attr.namespace, state.successor.partition("/")[0]} - {""}
         lldap_name = lldap_name_in_bin(entry, state)
         for namespace in filter(self._settings.watches, sorted(namespaces)):
@@ -182,7 +186,9 @@ class Purge:
 
     def _delete(self, entry: Entry) -> None:
         if isinstance(entry, User):
-            if not is_password_revoked(entry):  # lldap honours the tokens of a deleted account.
+            # lldap keeps accepting the tokens of a deleted account, so end its sessions first. That
+            # requires logging in as the account, so set a known password.
+            if not is_password_revoked(entry):
                 password = strong_password().encode()
                 self._passwords.set_password(entry.id, password)
                 try:
@@ -194,7 +200,11 @@ class Purge:
             self._client.delete_group(entry.id)
 
     def _delete_attribute(self, entry: Entry, name: str, *, dry_run: bool) -> bool:
-        """Delete an attribute whose object has left that to the entry, unless it is in use."""
+        """Delete an attribute from lldap's schema unless it is in use. Return False on an error.
+
+        The attribute's LldapAttributeSchema was deleted earlier, but the attribute was kept because
+        `entry` in the recycle bin still had a value for it.
+        """
         target = Target.USER if isinstance(entry, User) else Target.GROUP
         try:
             found = self._client.read_directory()

@@ -1,4 +1,7 @@
-"""Reports why a command for accounts cannot do its job, and names the command that can."""
+"""Error reporting for the commands that act on accounts, such as `disable` and `password`.
+
+It also builds the command lines that their messages recommend.
+"""
 
 import argparse
 import functools
@@ -22,16 +25,19 @@ Main = Callable[[argparse.Namespace, Servers], int]
 
 
 class RefusedError(Exception):
-    """The command cannot do its job. The message says what to do."""
+    """The command cannot do what the user requested. The message says what to do instead."""
 
 
 class Batch:
-    """Goes on with the other accounts when one fails, as kubectl does."""
+    """Processes several accounts, and continues after a failure as kubectl does.
+
+    `code` is the highest exit code of the failures so far.
+    """
 
     code = 0
 
     def each(self, step: Callable[[T], Resource | None], items: Iterable[T]) -> list[Resource]:
-        """Take a step for each item, report the failures, and return the objects that remain."""
+        """Call `step` for each item, print any failure, and return the results other than None."""
         results = []
         for item in items:
             try:
@@ -42,7 +48,7 @@ class Batch:
 
 
 def reporting(main: Main) -> Main:
-    """Turn a command's RefusedError or failed request into a message and an exit code."""
+    """Wrap `main` so that a RefusedError or ApiFailure becomes a message and an exit code."""
 
     @functools.wraps(main)
     def run(arguments: argparse.Namespace, servers: Servers) -> int:
@@ -58,7 +64,8 @@ def _report(error: RefusedError | ApiFailure) -> int:
     if isinstance(error, RefusedError):
         complain(printable(str(error)))
         return FAILED
-    if error.intercepted:  # The error has its own advice.
+    # The response came from a proxy instead of the API server. Such an error includes advice.
+    if error.intercepted:
         complain(printable(f"a request to the cluster failed: {error}"))
         return ERROR
     advice = "Check with `kubectl version`"
@@ -72,7 +79,10 @@ def _report(error: RefusedError | ApiFailure) -> int:
 
 
 def command_for(command: str, *users: Resource) -> str:
-    """Return one of these commands for the account, or for any one of several."""
+    """Return the command line `kubectl lldap COMMAND USERNAME`, to recommend in a message.
+
+    For several LldapUsers, the line has the placeholder NAME instead of a username.
+    """
     name, instance = name_or_placeholder([*map(lldap_name_of, users)]), instance_of(users[0].raw)
     if len({each.namespace for each in users}) > 1:
         return account_command(command, name, instance=instance)
@@ -80,5 +90,5 @@ def command_for(command: str, *users: Resource) -> str:
 
 
 def enable_command(user: Resource) -> str:
-    """Return the command that ends the lock-out, also in the account's file."""
+    """Return the `kubectl lldap enable` command line that also edits the user's manifest file."""
     return folder_command("enable", lldap_name_of(user), instance=instance_of(user.raw))

@@ -1,4 +1,8 @@
-"""`lldap-operator release` frees objects and accounts from the operator, and deletes neither."""
+"""The `release` command, which ends the operator's ownership of objects, accounts and groups.
+
+It removes the operator's finalizers and status from the objects, and the owner attributes from
+lldap. It deletes no account or group.
+"""
 
 import argparse
 from collections.abc import Callable, Iterator
@@ -45,8 +49,9 @@ Say = Callable[[str], None]
 
 
 def main(arguments: argparse.Namespace, servers: Servers) -> int:
-    """Run the command, with the operator's settings if there is an operator."""
-    # Scripts use `lldap-operator release` without LLDAP_URL to free only the objects.
+    """Run the command and return its exit code. Raises ConfigError."""
+    # Take the settings from the operator's Deployment only for `kubectl lldap`, or on request.
+    # Scripts run `lldap-operator release` without LLDAP_URL, and expect it to leave lldap alone.
     if arguments.program == PLUGIN or arguments.operator_namespace:
         try:
             servers.use_operator()
@@ -62,7 +67,7 @@ def main(arguments: argparse.Namespace, servers: Servers) -> int:
 
 
 def run_release(arguments: argparse.Namespace, servers: Servers, say: Say, complain: Say) -> int:
-    """Release, and return 1 if something was not released. Raises ConfigError."""
+    """Release the selected objects and lldap entries; return the exit code. Raises ConfigError."""
     if arguments.object and arguments.all:
         raise mistaken("--object", "needs --namespace in place of --all.")
     if arguments.invitations and arguments.moved:
@@ -122,7 +127,7 @@ def _remove_owner_attributes(release: "Release", servers: Servers, say: Say) -> 
 
 
 def _is_missing(rest: RestClient, namespace: str | None) -> bool:
-    """Tell whether the API server says that the namespace does not exist."""
+    """Return whether the API server says that the namespace does not exist."""
     if namespace is None:
         return False
     try:
@@ -133,10 +138,12 @@ def _is_missing(rest: RestClient, namespace: str | None) -> bool:
 
 
 class Release:
-    """Releases what one instance serves, in one namespace or, with None, in all.
+    """Releases the objects of one operator instance, and their accounts and groups in lldap.
 
-    `moved`: only of objects whose label names another instance by now. `only`: the kind and name
-    of the one object. `done` and `failed` count objects, and marks in lldap.
+    A `namespace` of None selects all namespaces. `moved` selects only objects whose instance label
+    now names another instance. `only` selects a single object by its kind and name.
+
+    `done` counts the released objects plus the removed owner attributes. `failed` counts failures.
     """
 
     def __init__(
@@ -169,10 +176,11 @@ class Release:
     # --- lldap -------------------------------------------------------------------------------
 
     def remove_owner_attributes(self, client: Client, cluster: str | None) -> None:
-        """Remove the invitations from lldap, and with `cluster` the marks of its objects too.
+        """Remove the owner attributes of the selected objects from accounts and groups in lldap.
 
-        If lldap cannot be worked with they stay, and that holds up nothing. Raises what the REST
-        client raises.
+        If `cluster` is None, remove only invitations, which are the values that allow an object to
+        adopt an entry. Errors from lldap are reported and not raised, so that the caller can still
+        release the objects. Raises ApiFailure if the objects cannot be listed.
         """
         moved = {(kind.kind, each.key) for kind, each in self._moved_objects()}
         try:
@@ -193,7 +201,7 @@ class Release:
             self.report_unfinished(f"the other owner attributes in lldap stay: {why}")
 
     def report_unfinished(self, why: str) -> None:
-        """Report that the work in lldap was not finished."""
+        """Count a failure that leaves owner attributes in lldap, and print the message `why`."""
         self.failed += 1
         self.is_unfinished = True
         self._complain(why)
@@ -228,7 +236,10 @@ class Release:
     # --- objects -----------------------------------------------------------------------------
 
     def release_objects(self) -> None:
-        """Take our finalizers and our status off. Raises what the REST client raises for a list."""
+        """Remove the operator's finalizer and status from the selected objects.
+
+        A failure for one object is reported and counted. Raises ApiFailure if listing fails.
+        """
         for kind, resource in list(self._held()):
             try:
                 if not self._dry_run:
@@ -251,7 +262,11 @@ class Release:
                 StatusWriter(self._kube).clear(resource)
 
     def _release_secret(self, user: Resource) -> None:
-        """Free a generated Secret. One from version 0.1.0 would be deleted with its user."""
+        """Detach the Secret with the generated password from its LldapUser.
+
+        Version 0.1.0 gave such Secrets an owner reference. If that stayed, Kubernetes would delete
+        the Secret together with the LldapUser.
+        """
         name = password_secret_ref(user.raw).get("name")
         if not name or user.spec.get("passwordPolicy") not in GENERATING:
             return
@@ -263,16 +278,20 @@ class Release:
         if owners_but_users(secret) != secret.owners:
             metadata["ownerReferences"] = owners_but_users(secret)
         if secret.annotations.get(ACCOUNT_ANNOTATION) == f"{self._instance}/{lldap_name_of(user)}":
-            metadata["annotations"] = {ACCOUNT_ANNOTATION: None}  # another instance may come next
+            # The annotation names this instance. Remove it so that another can adopt the Secret.
+            metadata["annotations"] = {ACCOUNT_ANNOTATION: None}
         if metadata:
             secrets.patch(secret, metadata)
 
     def count_held(self) -> int:
-        """Count the objects with our finalizer. After a release, a running operator added it."""
+        """Count the selected objects that have the operator's finalizer.
+
+        If a released object has the finalizer, an operator is still running and has added it again.
+        """
         return sum(kind.finalizer in each.finalizers for kind, each in self._held())
 
     def _held(self) -> Iterator[tuple[Kind, Resource]]:
-        """Yield the objects of this instance that have our finalizer or our status."""
+        """Yield the selected objects that have the operator's finalizer or a status."""
         ours = {Service.TO_RELEASE} if self._moved else set(Service) - {Service.FOREIGN}
         moved = {each.uid for _, each in self._moved_objects()}
         for kind, resource in listed(self._rest, self._namespace):
@@ -281,7 +300,9 @@ class Release:
             is_selected = (
                 self._selects(kind, resource.namespace, resource.name) and standing in ours
             )
-            # The memberships for spec.groups keep the former label, and their user waits for them.
+            # When an LldapUser moves to another instance, the LldapMemberships generated from its
+            # spec.groups keep the old instance label. Release them too, because the LldapUser
+            # would otherwise keep waiting for them.
             is_left = standing is Service.SERVED and any(e["uid"] in moved for e in resource.owners)
             if held and (is_selected or (is_left and kind is LLDAP_MEMBERSHIP)):
                 yield kind, resource
@@ -296,7 +317,11 @@ class Release:
 def _without_owner_attribute(
     client: Client, target: User | Group, owner_attr: OwnerAttribute | Invitation
 ) -> bool:
-    """Read the target again by itself, and write only if that mark still stands there."""
+    """Remove the owner attribute from an account or group, and return whether it was removed.
+
+    The entry is read again first, and is left alone if its owner attribute no longer equals
+    `owner_attr`. Another operator may have adopted the entry since it was listed.
+    """
     try:
         now = client.user(target.id) if isinstance(target, User) else client.group(target.id)
         if parse_owner(now.attributes) != owner_attr:

@@ -1,4 +1,4 @@
-"""`lldap-operator run`: from the configuration to a process that can be run."""
+"""The `run` command, which builds the operator's process from the configuration and runs it."""
 
 import argparse
 import gc
@@ -55,8 +55,10 @@ from controller.version import VERSION
 from informers import RestClient
 from lldap import Session
 
-SPARE_CONNECTIONS = 8  # beside the workers': informers, election, events, probe
-ARGON2_PERMITS = 2  # at once, in all threads: each takes 50 MiB and a core
+SPARE_CONNECTIONS = 8
+"""Pooled connections beyond one per worker, for informers, leader election, events and probes."""
+ARGON2_PERMITS = 2
+"""How many Argon2 password hashes may be computed at once. Each takes 50 MiB and a CPU core."""
 
 _LOG = logging.getLogger("controller.commands.run")
 
@@ -67,7 +69,8 @@ def main(arguments: argparse.Namespace) -> int:
     configure(sys.stderr, config.log_level, config.log_format)
     for ignored in ignored_variables(os.environ):
         _LOG.warning("%s", ignored)
-    gc.freeze()  # what was imported stays
+    # Imported modules live until the process exits, so the garbage collector need not scan them.
+    gc.freeze()
     stop = Stop()
     for number in (signal.SIGTERM, signal.SIGINT):
         signal.signal(number, lambda _number, _frame: stop.request())
@@ -75,11 +78,12 @@ def main(arguments: argparse.Namespace) -> int:
 
 
 class Assembly:
-    """Makes the process of one configuration; starts nothing.
+    """Builds the components of the operator's process from a configuration, without starting them.
 
-    Two REST clients share the connections to the API server. Writes of the one are checked against
-    the Lease. The other is for what a replica also writes when it does not lead, or ends: the
-    Lease itself, events and reviews of tokens. Raises ConfigError.
+    Two REST clients share the connections to the API server. The reconcilers' client verifies
+    before each write that this replica holds the Lease. `_unchecked` skips that check. It sends the
+    writes that a standby or stopping replica also needs: the Lease itself, events, and token and
+    access reviews. Raises ConfigError.
     """
 
     def __init__(self, config: Config, stop: Stop) -> None:
@@ -92,7 +96,8 @@ class Assembly:
         )
         self._config = config
         key_file = config.lldap_password_hash_key_file
-        # Now, while it is known to be good: the operator is made when the API server answers.
+        # Read the key file now, right after it was validated. The `Operator` is built only once the
+        # API server responds, and the file could have changed by then.
         self._hash_key = None if key_file is None else read_hash_key(key_file)
         self._stop = stop
         self._clock = SystemClock()
@@ -108,7 +113,7 @@ class Assembly:
         self._made: Operator | None = None
 
     def manager(self) -> Manager:
-        """The manager of everything."""
+        """Build the `Manager` that starts and stops all components of the process."""
         recorder = EventRecorder(
             self._unchecked,
             clock=self._clock,
@@ -196,7 +201,8 @@ class Assembly:
         metrics = self._metrics
         for kind in KINDS:
             metrics.reconcile.max_concurrent.labels(kind.kind).set(self._config.workers)
-        # On a replica that does not lead no work waits.
+        # A standby replica reports the gate (the circuit breaker for lldap) as open, because it has
+        # no work that waits for lldap.
         metrics.gate_open.set_function(lambda: self._elector.term is None or operator.gate.is_open)
         metrics.mirror_age.set_function(
             lambda: math.nan if (age := operator.mirror.age) is None else age

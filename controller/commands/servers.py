@@ -47,9 +47,11 @@ from lldap.session import NOOP
 
 
 class Servers:
-    """Opens each connection at its first use. Every member may raise ConfigError.
+    """A command's settings, and its connections to the API server and to lldap.
 
-    The settings are the user's own until `use_operator` has been called.
+    Settings are loaded and connections opened on first use, so a property or method may raise
+    ConfigError. The settings come from the user's flags and environment, until `use_operator`
+    replaces the environment with the settings of the operator's Deployment.
     """
 
     def __init__(
@@ -71,59 +73,65 @@ class Servers:
         self._stack = ExitStack()
 
     def close(self) -> None:
-        """Close whatever was opened."""
+        """Close the connections and port-forwards, and delete the temporary files."""
         self._stack.close()
 
     def prompting(self) -> AbstractContextManager[None]:
-        """Leave the terminal to the block."""
+        """Hide the progress line during the `with` block, so that the block can prompt the user."""
         return self._progress.hidden() if self._progress else nullcontext()
 
     def describe_context(self) -> str:
-        """Name the cluster for a message."""
+        """Return the words that identify the cluster in a message, such as `context prod`."""
         return f"context {self.context.name}" if self.context else "the cluster of this Pod"
 
     def describe(self) -> str:
-        """Say which context and which lldap a command is about to change."""
+        """Return a line that names the kubeconfig context, operator and lldap that are in use."""
         parts = []
-        with suppress(ConfigError):  # A command that needs the cluster reports this itself.
+        # Ignore an unusable kubeconfig here. A command that needs the cluster reports it later.
+        with suppress(ConfigError):
             parts.append(self.describe_context())
         if self.operator:
             parts.append(str(self.operator))
-        if self.knows_lldap:  # Only a valid URL is quoted, because another could hold a password.
+        if self.knows_lldap:
+            # `setting` validates the URL. An invalid URL is not printed, as it may hold a password.
             parts.append(f"lldap at {self.setting('lldap_url')}")
         return printable(f"working on {', '.join(parts) or 'no context'}")
 
     # --- settings ----------------------------------------------------------------------------
 
     def read_settings(self, *names: str) -> Mapping[str, Any]:
-        """Return some settings, whatever mistakes the others have."""
+        """Return the named settings, even if other settings are invalid or missing."""
         return load_some(names, self.environ, self.flags, self._detected)
 
     def setting(self, name: str) -> Any:  # noqa: ANN401 - the type of that field of Config
-        """Return one setting, whatever mistakes the others have."""
+        """Return one setting, even if other settings are invalid or missing."""
         return self.read_settings(name)[name]
 
     @cached_property
     def config(self) -> Config:
-        """All settings."""
+        """The complete configuration. Raises ConfigError if any setting is invalid."""
         return load(self.environ, self.flags, self._detected)
 
     @property
     def knows_lldap(self) -> bool:
-        """Whether the settings have lldap's URL."""
+        """Whether lldap's URL is set, by LLDAP_URL or --lldap-url."""
         return bool(self.environ.get("LLDAP_URL")) or self.flags.get("lldap_url") is not None
 
     @property
     def chosen_instance(self) -> str | None:
-        """The instance that the settings name, if they name one."""
+        """The operator instance set by --lldap-instance or LLDAP_INSTANCE, or None without them."""
         instance = self.setting("lldap_instance")
         is_chosen = self.flags.get("lldap_instance") or self.environ.get("LLDAP_INSTANCE")
         return instance if is_chosen else None
 
     def use_operator(self) -> None:
-        """Take the settings and the lldap of the cluster's operator, unless LLDAP_URL is set.
+        """Load the settings from the operator's Deployment, and prepare the connection to lldap.
 
-        The operator's password goes to another URL only if flags name both the operator and URL.
+        Do nothing if the user has set lldap's URL and has not given --operator-namespace.
+
+        The operator's password is sent to a URL of the user's choice only if both
+        --operator-namespace and --lldap-url are given. An LLDAP_URL variable is not enough, because
+        it may have been exported for another lldap.
         """
         namespace, own_url = self.flags.get("operator_namespace"), self.flags.get("lldap_url")
         if self.knows_lldap and not namespace:
@@ -152,8 +160,8 @@ class Servers:
             for_kubectl["KUBECONFIG"] = _expanded(own["kubeconfig"])
         tunnels = Tunnels(reader, found.deployment, context, for_kubectl, own["call_seconds"])
         self._stack.callback(tunnels.close)
-        # Opened now, so that a missing permission stops the command before it does anything. An
-        # lldap that is down and a URL that is none are for the command to report.
+        # Open the port-forward now, so that a missing RBAC permission stops the command before it
+        # does anything. If lldap is down or its URL is invalid, the command reports that later.
         with suppress(ForwardError, ValueError):
             url = urlsplit(values.url(values.unwrapped(own_url or environ["LLDAP_URL"])))
             address = url.hostname or "", url.port or (443 if url.scheme == "https" else 80)
@@ -166,7 +174,10 @@ class Servers:
 
     @cached_property
     def context(self) -> Context | None:
-        """The context, or None in a Pod. It stays if another shell switches the current one."""
+        """The kubeconfig context, or None if the command uses a Pod's service account.
+
+        It is cached, so `kubectl config use-context` in another shell does not affect the command.
+        """
         return current_context(self.setting("kubeconfig"), self.flags.get("context"))
 
     @property
@@ -182,20 +193,24 @@ class Servers:
 
     @cached_property
     def cluster(self) -> ClusterId:
-        """The cluster's name in owner attributes, or the reason why that is unknown."""
+        """The id of this cluster in lldap's owner attributes, or the error from looking it up."""
         cluster = ClusterId(self.config.lldap_cluster_id, self.rest)
         cluster.step()
         return cluster
 
     @property
     def settings(self) -> Settings:
-        """The operator's rules. If the cluster's name is unknown, no entry counts as its own."""
+        """The settings that the operator's reconcilers use.
+
+        If the cluster id is unknown, no account or group counts as owned by this operator.
+        """
         return Settings.of(self.config, self.cluster.value or "")
 
     @cached_property
     def _api(self) -> ApiClientTransport:
         context = self.context.name if self.context else None
-        with self.prompting():  # A credential plugin may prompt.
+        # A credential plugin of the kubeconfig may prompt the user on the terminal.
+        with self.prompting():
             api = connect(self.setting("kubeconfig"), user_agent=USER_AGENT, context=context)
         return self._stack.enter_context(closing(api))
 
@@ -203,7 +218,7 @@ class Servers:
 
     @cached_property
     def credentials(self) -> AdminCredentials:
-        """The operator's account."""
+        """The username and password of the operator's own account in lldap."""
         return own_credentials(self.config)
 
     @cached_property
@@ -226,7 +241,7 @@ class Servers:
 
     @cached_property
     def passwords(self) -> Passwords:
-        """Sets and tests passwords in lldap."""
+        """The client that sets and verifies passwords in lldap."""
         return Passwords(self.session, self.credentials, opaque_clients())
 
     def _connect_lldap(self) -> HttpTransport:
@@ -236,7 +251,7 @@ class Servers:
 
 @contextmanager
 def open_servers(flags: Mapping[str, Any]) -> Iterator[Servers]:
-    """Yield the servers of a command line, and show its progress on a terminal."""
+    """Yield the `Servers` for a command, and show a progress line if stderr is a terminal."""
     with ExitStack() as stack:
         clock, progress = SystemClock(), None
         reads_keyboard = "-" in (*flags.get("paths", ()), *(flags.get("filename") or ()))
@@ -249,7 +264,11 @@ def open_servers(flags: Mapping[str, Any]) -> Iterator[Servers]:
 
 @contextmanager
 def _kubeconfig_read_once(flags: Mapping[str, Any]) -> Iterator[Mapping[str, Any]]:
-    """Copy a kubeconfig that is a pipe, as from `<(sops -d config)`: it is read several times."""
+    """Yield the flags, with a kubeconfig that is a pipe replaced by a temporary copy.
+
+    A pipe such as `<(sops -d config)` can be read only once, but a command reads its kubeconfig
+    several times.
+    """
     named = flags.get("kubeconfig") or os.environ.get("KUBECONFIG")
     if not (named and "context" in flags and os.path.exists(named) and Path(named).is_fifo()):  # noqa: PTH110 - it never raises
         yield flags

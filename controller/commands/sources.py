@@ -1,4 +1,4 @@
-"""Both servers as `plan` and `access` get them: for reading only."""
+"""Read-only connections to the API server and lldap, for the `plan` and `access` commands."""
 
 import datetime
 import threading
@@ -26,7 +26,7 @@ BIND_THE_ROLE: Final = (
 
 @dataclass(frozen=True, kw_only=True)
 class Sources:
-    """The real cluster and lldap, behind clients that refuse writes, and the settings."""
+    """The operator's settings, and clients of the real cluster and lldap that refuse to write."""
 
     settings: Settings
     rest: RestClient
@@ -36,12 +36,12 @@ class Sources:
     now: datetime.datetime
     operator: OperatorDeployment | None = None
     may_create_secrets: Callable[[str], bool] = lambda _namespace: True
-    """It is False only where the operator is known to lack that permission."""
+    """Returns whether the operator may create Secrets in a namespace, or True if unknown."""
 
 
 @contextmanager
 def connect_sources(servers: Servers) -> Iterator[Sources]:
-    """Connect when the block begins. Raises ConfigError and ApiFailure."""
+    """Yield read-only clients of the cluster and lldap. Raises ConfigError and ApiFailure."""
     servers.use_operator()
     servers.before_lldap_write = raise_on_write
     key_file = servers.config.lldap_password_hash_key_file
@@ -71,12 +71,16 @@ def _may_create_secrets(servers: Servers, namespace: str) -> bool:
 
 
 def raise_on_write(_seconds: float) -> NoReturn:
-    """Stop a request that would write, before it is sent."""
+    """Raise RuntimeError. The read-only clients call this hook before they would send a write."""
     raise RuntimeError("plan writes nothing")
 
 
 class PlanClock:
-    """Moves only when it is told to. The time of day stops after the operator's minute of grace."""
+    """A simulated clock that advances only through `wait` or by setting `seconds`.
+
+    `now()` stops just after RESTORE_SECONDS, the time that a new object waits for related objects.
+    `monotonic()` keeps advancing.
+    """
 
     def __init__(self, start: datetime.datetime) -> None:
         self._start = start
@@ -91,5 +95,5 @@ class PlanClock:
         return self._start + datetime.timedelta(seconds=min(self.seconds, RESTORE_SECONDS + 1))
 
     def wait(self, _condition: threading.Condition, timeout: float | None) -> None:
-        """Move the clock instead of waiting."""
+        """Advance the clock by `timeout` instead of blocking."""
         self.seconds += timeout or 0.0

@@ -1,6 +1,6 @@
-"""The table of commands, from which come their parsers, help and completion.
+"""The table of commands, from which the parser, the help and shell completion are built.
 
-A command's module is imported only to run it.
+The table names each command's module instead of importing it, so that help starts quickly.
 """
 
 import argparse
@@ -18,10 +18,10 @@ _OF_THE_INSTANCE = (*_OF_THE_CLUSTER, "lldap_", "watch_namespaces")
 
 
 class Command(NamedTuple):
-    """Describes one command."""
+    """One command's help texts and flags, and the name of the module that implements it."""
 
     module: str
-    """The module below `controller.commands` that has `main(arguments, servers)`."""
+    """The module with the command's `main` function, relative to `controller.commands`."""
     summary: str
     description: str
     exit_codes: str
@@ -29,12 +29,15 @@ class Command(NamedTuple):
     add_flags: Callable[[argparse.ArgumentParser], None] | None = None
     operands: str = ""
     settings: tuple[str, ...] = _ALL
-    """Prefixes of the settings that it takes as flags. `kubeconfig` adds --context."""
+    """The command has a flag for each setting whose name starts with one of these prefixes.
+
+    A command other than `run` that has --kubeconfig also gets --context.
+    """
     finds_operator: bool = True
-    """Whether it takes --operator-namespace."""
+    """Whether the command can look for the operator's Deployment, and has --operator-namespace."""
 
     def takes(self, setting: str) -> bool:
-        """Tell whether it has a flag for that setting."""
+        """Return whether the command has a flag for the setting, such as `lldap_url`."""
         return setting.startswith(self.settings)
 
 
