@@ -296,7 +296,7 @@ def _raise_if_includes_broken(view: CacheView, resource: Resource, top: Group) -
         owner = view.owner(group) if group else None
         if owner is not None and not allows(resource, owner.namespace):
             problem = (
-                f"it is of another namespace; {allow_namespace_advice(resource, owner.namespace)}"
+                f"it is in another namespace; {allow_namespace_advice(resource, owner.namespace)}"
             )
         elif group and owner and is_built_in(name) and not allows(owner, resource.namespace):
             if resource.status.get(KEPT_AT_GENERATION) == resource.generation:

@@ -148,8 +148,8 @@ class GroupReconciler:
         if isinstance(error, UniqueViolation):
             raise fail(
                 Reason.CONFLICT,
-                f"lldap's database takes the name {ctx.spec.display_name} for that of another "
-                "group: choose another displayName",
+                f"lldap's database rejects {ctx.spec.display_name} as a duplicate of another "
+                "group's name: choose another displayName",
             ) from error
 
     def check_before_write(self, ctx: GroupContext) -> None:

@@ -205,8 +205,8 @@ class GeneratedMemberships:
         if pair(user_id_of(there), group_name_of(there)) != pair(lldap_name_of(user), group):
             raise fail(
                 Reason.CONFLICT,
-                f"LldapMembership {there.key} has the name of the one that spec.groups needs "
-                f"for {group}: delete it",
+                f"the operator cannot create an LldapMembership for {group} in spec.groups, "
+                f"because LldapMembership {there.key} already has that object's name: delete it",
                 after=_NAME_TAKEN_SECONDS,
             )
         if instance_of(there.raw) != instance_of(user.raw):
@@ -214,7 +214,7 @@ class GeneratedMemberships:
                 self.delete(there)
             raise fail(
                 Reason.DEPENDENCY_NOT_READY,
-                f"LldapMembership {there.key} is from when {user.key} was of instance "
+                f"LldapMembership {there.key} was generated when {user.key} belonged to instance "
                 f"{instance_of(there.raw)}: a new one is created once that instance has deleted it",
                 after=_NAME_TAKEN_SECONDS,
             )

@@ -62,7 +62,7 @@ def resolve(
         advice = _closed_group_advice(view, namespace, group) or "create the membership there"
         raise fail(
             Reason.PROTECTED_ACCOUNT,
-            f"{group_name} is a built-in group of lldap, of the namespace "
+            f"{group_name} is a built-in group of lldap, whose LldapGroup is in the namespace "
             f"{view.settings.virtual_group_namespace}: {advice}",
         )
     reference = MembershipReference(namespace, instance, user_name, group_name)
@@ -199,8 +199,8 @@ def _describe_absence(view: CacheView, namespace: str, kind: Kind, name: str) ->
         kind, name_of(entry)
     ):
         return (
-            f"lldap has that {thing}, but an object elsewhere has it or is invited to. Declare the "
-            "membership beside that object, or choose another name"
+            f"lldap has that {thing}, but an object elsewhere manages it or is invited to adopt "
+            "it. Declare the membership in that object's namespace, or choose another name"
         )
     advice = f"lldap has that {thing}, but no object manages it. Create {create} to adopt it"
     if not settings.allow_unmanaged_references:
