@@ -66,7 +66,8 @@ class ClusterChecks:
             try:
                 check(subject)
             except ApiFailure as error:
-                found = "this account may not read that" if is_forbidden(error) else str(error)
+                refused = "the API server denied doctor a permission that this check needs"
+                found = refused if is_forbidden(error) else str(error)
                 self._findings.unknown(subject, found)
 
     def _get(self, path: str) -> Object | None:

@@ -80,7 +80,10 @@ def _check_connection(
             report = findings.attention if reason == Reason.FORBIDDEN else findings.wrong
             report(_CONNECTION, f"its groups report: {message}", fix, explains=OUTAGE)
     elif not reaches_lldap:
-        found = f"its token may still work, and it reports a failure after {OUTAGE_SECONDS:g} s"
+        found = (
+            "the operator has reported no failure yet. It may still have a valid lldap token, and "
+            f"it reports an outage only after {OUTAGE_SECONDS:g} s"
+        )
         findings.unknown(_CONNECTION, found, "run doctor again in a minute")
     elif states:
         findings.ok(_CONNECTION, "it reports no failure to use lldap")

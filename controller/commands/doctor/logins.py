@@ -92,7 +92,7 @@ def _check_guarded_members(site: Inventory, findings: Findings) -> None:
         if kept:
             findings.attention(
                 f"{each.kind} {each.key}",
-                f"it has lost its allowedNamespaces, so only the guard keeps "
+                f"it has lost its allowedNamespaces, so only the guard against mass deletion keeps "
                 f"{list_names(sorted(kept))} in {group.display_name}",
                 "apply its file again, with "
                 f"`allowedNamespaces: [{', '.join(sorted(set(kept.values())))}]`",
@@ -105,7 +105,8 @@ def _check_lost_secrets(site: Inventory, findings: Findings) -> None:
         names = [*map(lldap_name_of, users)]
         findings.note(
             "new passwords",
-            f"these applications got one, because their Secret was lost: {list_names(names)}",
+            "these applications got a new password, because their Secret was lost: "
+            + list_names(names),
             "if an application does not read the Secret, give it what "
             f"{command_for('password', *users)} prints",
         )
@@ -127,7 +128,8 @@ def _check_applications(
     if found:
         findings.attention(
             "applications",
-            f"without its group, an account finds nobody else: {list_names(found)}",
+            "these accounts lack a group, so their LDAP searches may find no other users: "
+            + list_names(found),
             "name the group in spec.groups, and the account's namespace in allowedNamespaces of "
             "the group's object. For an account that needs no group, write `groups: []`",
         )
@@ -151,7 +153,7 @@ def _check_passwords(
         is_sure = lost[0].password_modified_date is not None
         (findings.attention if is_sure else findings.note)(
             "destroyed passwords",
-            "a lock-out took them from accounts that are enabled again: "
+            "these accounts are enabled again, but a lock-out destroyed their passwords: "
             + list_names([each.id for each in lost]),
             f"{webui.set_password('each account')}. The people can also {webui.FORGOT_PASSWORD}",
         )

@@ -75,7 +75,7 @@ def check_owners(site: Inventory, findings: Findings, *, reported: list[User]) -
             f"If an account should not be in the group, {webui.remove_from_group('the account')}",
         )
     else:
-        findings.ok("privileged accounts", "no further one lacks an object")
+        findings.ok("privileged accounts", "no other member of a built-in group lacks an LldapUser")
 
 
 def _has_lost_owner_in_bin(entry: Entry) -> bool:

@@ -41,7 +41,7 @@ from controller.ownership.entries import lldap_name_of
 from lldap.names import user_key
 
 _LAST_ADMIN: Final = (
-    f"This takes the LAST ADMIN besides the operator. For a way back, see {WAY_BACK}."
+    f"This disables the LAST ADMIN besides the operator. For a way back, see {WAY_BACK}."
 )
 _STILL_VALID: Final = """\
 Still valid: sessions and tokens of applications, open LDAP connections, and passkeys and SSH keys

@@ -150,7 +150,7 @@ def test_members_whom_only_the_guard_keeps_are_named(bed):
     bed.delete(GROUP, name)
     wait(bed, 100)
     (found,) = doctor(bed)
-    assert re.search(r"only the guard keeps app.*\n.*allowedNamespaces: \[auth\]", found)
+    assert re.search(r"against mass deletion keeps app.*\n.*allowedNamespaces: \[auth\]", found)
     planning.apply(bed, [file])
     assert doctor(bed) == []
 
