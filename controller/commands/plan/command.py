@@ -70,7 +70,10 @@ def run_plan(
     except (ApiFailure, LldapError, ReasonedError) as error:
         errors.append(printable(_explain_failed_read(error)))
     except UnsettledError:
-        errors.append(f"the changes do not end within {MAX_ROUNDS} rounds: plan fewer at a time")
+        errors.append(
+            f"the simulated operator did not finish its changes within {MAX_ROUNDS} rounds: plan "
+            "fewer manifests at a time"
+        )
     except Exception:  # noqa: BLE001 - a crash would exit with 1, which means "changes"
         _LOG.exception("the plan failed")
         errors.append("plan failed with an internal error: standard error has the traceback")

@@ -83,7 +83,7 @@ def add_deleted_secrets(changes: list[Entry], staging: Staging) -> None:
             deleted[user].steps.append(f"delete the Secret {key}")
         elif user not in used:
             new = in_use.get(user, key)
-            moved = [f"what mounts it needs {new}"] if new != key else []
+            moved = [f"Pods that mount it must switch to {new}"] if new != key else []
             changes.append(Entry(SECRET, key, Action.DELETE, steps=["delete", *moved]))
 
 

@@ -204,7 +204,10 @@ def _unknowns(
     yield from refusals_to_retry(staging)
     is_signed = any(Resource(each).recorded.get("seal") for each in staging.before.values())
     if is_signed and sources.hash_key is None:
-        yield "what only a signed status records: LLDAP_PASSWORD_HASH_KEY_FILE is not set"
+        yield (
+            "changes that depend on an object's signed status: the signatures cannot be verified, "
+            "because LLDAP_PASSWORD_HASH_KEY_FILE is not set"
+        )
 
 
 def _unknown_passwords(reasons: Iterable[tuple[str, str]]) -> Iterator[str]:

@@ -145,7 +145,7 @@ class Staging:
         if skipped := sorted(map(str, set(objects).difference(files))):
             self.warnings.add(f"--selector does not match {list_names(skipped)}: not applied")
         if not objects and scope.prune:
-            self.warnings.add("the files have no lldap object, so all that is selected is pruned")
+            self.warnings.add("the files have no lldap object, so every selected object is pruned")
         return files
 
     def _prune(self, others: dict[ObjectId, Resource], pruning: Pruning) -> None:
@@ -227,7 +227,7 @@ class Staging:
             if file.unknown:
                 self._leave_out(file)
             else:
-                why = f"with what the cluster has, {error.reason}"
+                why = f"after merging with the object in the cluster, {error.reason}"
                 self._findings.mistake(file, error.field, why)
             return
         new = Resource(applied.object)
@@ -245,7 +245,7 @@ class Staging:
         why = (
             why or f"it cannot be planned without {', '.join(dict.fromkeys(file.unknown.values()))}"
         )
-        self._notes.add(f"all that {file} does: {why}")
+        self._notes.add(f"all effects of {file}: {why}")
 
     def _note_doubts(self, file: FileObject, applied: Applied) -> None:
         new = Resource(applied.object)

@@ -96,7 +96,8 @@ def test_plan_names_the_secret_that_a_rename_deletes(bed, may_read_secrets):
     planning.apply(bed, [app])
     app["metadata"]["name"] = "svc"
     said = planning.lines(bed, [BOSS, *OTHERS, app], "--prune", answer=answer)
-    assert "- Secret people/app-password delete; what mounts it needs people/svc-password" in said
+    advice = "Pods that mount it must switch to people/svc-password"
+    assert f"- Secret people/app-password delete; {advice}" in said
     assert said[-1].endswith("1 to delete")
 
 

@@ -280,7 +280,7 @@ def test_a_variable_is_no_value(bed):
             "may be deleted: LldapUser team-a/wiki-bind: it stays only if LldapUser "
             "team-a/${APP}-bind, which cannot be planned, is its manifest"
         ),
-        "unknown: all that LldapUser team-a/${APP}-bind does: it cannot be planned without ${APP}",
+        "unknown: all effects of LldapUser team-a/${APP}-bind: it cannot be planned without ${APP}",
         *(
             f"unknown: whether spec.{name} of LldapUser team-a/ida changes: it has the variable {v}"
             for name, v in (("disabled", "${OFF}"), ("email", "${DOMAIN}"), ("groups", "${TEAM}"))
