@@ -130,10 +130,12 @@ def _find(held: Sequence[Held], name: str) -> Held:
     found = found or [each for each in held if group_key(each[1].name) == key]
     if not found:
         raise NotHeldError(
-            f"{quoted(name)} is not held. Without --confirm, the command lists what is"
+            f"{quoted(name)} is not held. Run the command without --confirm to list the held "
+            "deletions"
         )
     if len(found) > 1:
-        raise NotHeldError(f"write {' or '.join(map(_full_name, found))}")
+        choices = " or ".join(map(_full_name, found))
+        raise NotHeldError(f"{quoted(name)} matches several held deletions: write {choices}")
     return found[0]
 
 
@@ -196,4 +198,7 @@ def _request_full_refresh(servers: Servers) -> None:
     try:
         servers.rest.patch(path, body, content_type=PatchType.MERGE, field_manager="kubectl-lldap")
     except ApiFailure:
-        complain("The operator notices that at a poll, or at the latest at its next resync.")
+        complain(
+            "The confirmation is saved, but the operator could not be notified. It will act when "
+            "it next polls lldap, or at the latest at its next resync."
+        )

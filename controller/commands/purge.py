@@ -98,7 +98,7 @@ class Purge:
             state = recycle_state(entry) if entry else None
             if entry is None or state is None:
                 doctor = command_line("doctor", instance=self._settings.instance)
-                self._complain(f"{label} is not in the recycle bin; {doctor} lists what is")
+                self._complain(f"{label} is not in the recycle bin; {doctor} lists its contents")
                 return FAILED
             if refusal := self._refusal(entry, state):
                 self._complain(f"nothing was deleted: {refusal}")
@@ -156,7 +156,9 @@ class Purge:
         try:
             candidate = next(self._restore_candidates(entry, state), None)
         except ApiFailure as error:
-            return f"an object may have come to restore it: {explain_probe(error).message}"
+            why = explain_probe(error).message
+            label = describe_recycled(entry, state)
+            return f"cannot check whether an object is about to restore {label}: {why}"
         if candidate is None:
             return ""
         return (
