@@ -1,7 +1,7 @@
-"""The documents of a text in YAML or JSON, read as kubectl does, with the line of every value.
+"""Parses YAML and JSON documents as kubectl does, and keeps the line number of each value.
 
-Values are built from the events of PyYAML's parser: its loaders keep no lines, and limit neither
-nesting nor aliases.
+Values are built from the events of PyYAML's parser. PyYAML's loaders are not used, because they
+drop line numbers and limit neither the nesting depth nor the expansion of aliases.
 """
 
 import base64
@@ -18,7 +18,8 @@ from controller.commands.terminal.text import quoted
 
 MAX_DEPTH: Final = 100
 MAX_VALUES: Final = 5_000_000
-MAX_EXPANSION: Final = 100  # times the size of the document
+# YAML aliases may expand a document to at most this many times its size.
+MAX_EXPANSION: Final = 100
 
 _LOADER: Final = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 _BEFORE_SEPARATOR: Final = re.compile(r"(?<=\n)(?=---)")
@@ -34,21 +35,25 @@ _TEMPLATE: Final = "this is a template: give the output of the tool that fills i
 
 
 class Fields(dict[str, Any]):
-    """A mapping, and the line of each key."""
+    """A parsed YAML mapping. `lines` holds the line number of each key."""
 
     __slots__ = ("lines",)
     lines: dict[str, int]
 
 
 class Items(list[Any]):
-    """A list, and the line of each entry."""
+    """A parsed YAML list. `lines` holds the line number of each entry, by index."""
 
     __slots__ = ("lines",)
     lines: dict[int, int]
 
 
 class UnreadableError(Exception):
-    """A file cannot be read. The message quotes no value; `line` is 0 for the whole file."""
+    """A file, or a document in it, cannot be read or parsed.
+
+    `line` is the line number of the problem, or 0 if the problem concerns the whole file. The
+    message quotes no value from the file, because a value may be a password.
+    """
 
     def __init__(self, line: int, message: str) -> None:
         super().__init__(message)
@@ -57,7 +62,11 @@ class UnreadableError(Exception):
 
 @dataclass(slots=True, eq=False, repr=False)
 class Document:
-    """One document, which may hold a password. The texts of all documents make the whole text."""
+    """One YAML or JSON document of a file, with its parsed value or its parse error.
+
+    Joining the `text` of all documents reproduces the file's text. The class has no generated repr,
+    because a document may contain a password.
+    """
 
     text: str
     line: int
@@ -68,7 +77,11 @@ class Document:
 
 
 def read_documents(text: str) -> Iterator[Document]:
-    """Yield all documents; an error in one does not stop the others. Raises UnreadableError."""
+    """Parse `text` and yield each of its YAML or JSON documents.
+
+    A syntax error is stored in that document's `error`, and later documents are still parsed.
+    Raises UnreadableError if the text has more than MAX_VALUES keys and values.
+    """
     if _estimate_values(text) > MAX_VALUES:
         raise _too_many_values()
     json_values = _split_json(text)
@@ -92,7 +105,10 @@ def read_documents(text: str) -> Iterator[Document]:
 
 
 def _estimate_values(text: str) -> int:
-    """Count keys and values by their punctuation, which is a hundred times faster than parsing."""
+    """Estimate the number of keys and values in `text` by counting punctuation.
+
+    This is about a hundred times faster than parsing, so an oversized file is rejected quickly.
+    """
     in_brackets = sum(map(text.count, ",[{"))
     keys = max(text.count(": ") + text.count(":\n"), text.count('":'))
     return keys + max(keys, in_brackets, text.count("- "))
@@ -103,10 +119,12 @@ def _too_many_values() -> UnreadableError:
 
 
 def _cut_separator(document: Document, follows_text: bool) -> str:
-    """Return the text that kubectl gives its YAML parser, with the same line numbers.
+    """Return the document's text as kubectl passes it to its YAML parser, keeping line numbers.
 
-    kubectl splits at every line that begins with `---`, and drops that line if text came before
-    it. Only then is a byte order mark on the next line the start of a text, and so allowed.
+    kubectl splits a file at every line that begins with `---`. It drops that line if other text
+    precedes it (`follows_text`). The next line then starts the parser's input, so it may begin with
+    a byte order mark. Raises UnreadableError if any later line begins with a byte order mark, or if
+    anything but a comment follows `---` on its line.
     """
     text = document.text
     separator = _SEPARATOR.match(text)
@@ -121,7 +139,10 @@ def _cut_separator(document: Document, follows_text: bool) -> str:
 
 
 def _split_json(text: str) -> list[str]:
-    """JSON values that follow each other, as jq writes them; none if the text is anything else."""
+    """Split a stream of JSON objects or arrays, such as jq prints, into one text per value.
+
+    Return an empty list if `text` is not such a stream.
+    """
     decoder, parts, start = json.JSONDecoder(object_pairs_hook=len), [], 0
     while found := _JSON_BEGINS.match(text, start):
         try:
@@ -134,7 +155,11 @@ def _split_json(text: str) -> list[str]:
 
 
 def _as_yaml(text: str) -> str:
-    """JSON is YAML, but for tabs, surrogate pairs and line breaks before a colon."""
+    """Rewrite JSON text so that the YAML parser accepts it.
+
+    JSON is valid YAML except for tabs, escaped surrogate pairs, and line breaks between a key and
+    its colon.
+    """
 
     def rewrite(found: re.Match[str]) -> str:
         return quoted(json.loads(found[1])) + ("" if found[2] is None else f":{found[2]}")
@@ -143,15 +168,17 @@ def _as_yaml(text: str) -> str:
 
 
 class _Builder:
-    """Builds the value of one document."""
+    """Builds the Python value of one document from the events of the YAML parser."""
 
     def __init__(self, document: Document, text: str, values_left: int) -> None:
         self.values_left = values_left
         self._document = document
         self._text = text
         self._events: Iterator[Any] = yaml.parse(self._text, _LOADER)
-        self._anchors: dict[str, tuple[object, int, int]] = {}  # value, size and levels
-        self._size = 0  # in characters, as if aliases were written out
+        # This maps each YAML anchor to its value, its expanded size and its nesting depth.
+        self._anchors: dict[str, tuple[object, int, int]] = {}
+        # This is the number of characters parsed so far, with all aliases expanded.
+        self._size = 0
         self._deepest = 0
 
     def build(self) -> object:
@@ -254,20 +281,26 @@ class _Builder:
         return fields
 
     def _explain(self, error: yaml.MarkedYAMLError) -> UnreadableError:
-        # Of a quote or key without an end, the parser marks where it gave up.
+        # For an unterminated quote or key, `problem_mark` points to where the parser gave up.
+        # Use `context_mark` instead, which points to where the quote or key begins.
         is_open = error.context in {"while scanning a quoted scalar", "while scanning a simple key"}
         mark = error.context_mark if is_open else error.problem_mark
         lines = self._text.splitlines()
         index = min(mark.line if mark else 0, len(lines) - 1)
-        if "nesting depth" in str(error.problem):  # libyaml reads ahead, and has a limit too
+        # libyaml reads ahead, so it can hit its own nesting limit before MAX_DEPTH is checked.
+        if "nesting depth" in str(error.problem):
             return UnreadableError(self._document.line + index, _TOO_DEEP)
-        advice = _advise("\n".join(lines[max(0, index - 2) : index + 1]))  # it may notice late
+        # The parser may detect an error late, so also look for the cause in the two lines above.
+        advice = _advise("\n".join(lines[max(0, index - 2) : index + 1]))
         why = f"this is no valid YAML or JSON ({error.problem}): {advice}"
         return UnreadableError(self._document.line + index, why)
 
 
 def _merge(fields: Fields, value: object, line: int) -> None:
-    """As kubectl does it: `<<` replaces the keys above it too."""
+    """Merge the value of a YAML `<<` key into `fields`.
+
+    As in kubectl, the merged keys overwrite keys that appear earlier in the same mapping.
+    """
     for source in reversed(value) if isinstance(value, list) else [value]:
         if not isinstance(source, Fields):
             raise UnreadableError(line, "<< needs a mapping, or a list of them")

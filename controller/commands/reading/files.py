@@ -1,4 +1,4 @@
-"""Files and folders of manifests, and the objects in them."""
+"""Helpers that list and read manifest files, and that pick objects and fields out of them."""
 
 import gzip
 import os
@@ -16,12 +16,15 @@ SUFFIXES: Final = (".yaml", ".yml", ".json")
 
 
 def is_dir(path: Path) -> bool:
-    """Return whether a path is a folder. Raises OSError for a path without access."""
+    """Return whether `path` is a folder. Raises OSError if access to the path is denied."""
     return exists(path) and path.is_dir()
 
 
 def is_absent(path: Path) -> bool:
-    """Return whether nothing is there. A path without access is left for its reader to report."""
+    """Return whether `path` is known not to exist.
+
+    If access to the path is denied, return False, so that the attempt to read it reports the error.
+    """
     try:
         return not exists(path)
     except OSError:
@@ -31,23 +34,32 @@ def is_absent(path: Path) -> bool:
 def walk_files(
     folder: Path, is_excluded: Callable[[Path], bool] = lambda _: False, *, hidden: bool = False
 ) -> Iterator[Path]:
-    """Yield the files below a folder in a fixed order, `hidden` ones if asked. Raises OSError."""
+    """Yield the files in a folder and its subfolders, in a deterministic order.
+
+    Names that begin with a dot are skipped unless `hidden` is true. Raises OSError if a folder
+    cannot be read.
+    """
     waiting, seen = [folder], set()
     while waiting:
         current = waiting.pop()
         real = os.path.realpath(current)
-        if real in seen:  # links may lead in a circle
+        # Visit each folder once, because symbolic links can form a cycle.
+        if real in seen:
             continue
         seen.add(real)
         visible = (path for path in current.iterdir() if hidden or not path.name.startswith("."))
         paths = sorted(path for path in visible if not is_excluded(path))
         waiting += reversed([path for path in paths if is_dir(path)])
-        # A link that leads nowhere is given too: reading it says so. A FIFO would never end.
+        # Yield broken symbolic links too, so that reading them reports an error. Skip special
+        # files, because reading a FIFO could block forever.
         yield from (path for path in paths if not exists(path) or path.is_file())
 
 
 def read_bytes(source: Path | BinaryIO) -> bytes:
-    """Read a file or stream. Raises UnreadableError."""
+    """Return the content of a file or stream.
+
+    Raises UnreadableError if reading fails or the content exceeds MAX_MANIFEST_BYTES.
+    """
     try:
         if isinstance(source, Path):
             with source.open("rb") as file:
@@ -63,12 +75,16 @@ def read_bytes(source: Path | BinaryIO) -> bytes:
 
 
 def contains(file: Path, pattern: re.Pattern[str]) -> bool:
-    """Search a file of any size and encoding for a short ASCII pattern. Raises UnreadableError."""
+    """Return whether a file contains a short ASCII pattern, without loading the whole file.
+
+    This works for both UTF-8 and UTF-16. Raises UnreadableError if the file cannot be read.
+    """
     try:
         with file.open("rb") as stream:
             tail = ""
             while block := stream.read(2**20):
-                text = tail + block.replace(b"\0", b"").decode("latin-1")  # UTF-16 has NULs.
+                # Remove NUL bytes, so that ASCII text that is encoded as UTF-16 matches too.
+                text = tail + block.replace(b"\0", b"").decode("latin-1")
                 if pattern.search(text):
                     return True
                 tail = text[-1024:]
@@ -78,7 +94,10 @@ def contains(file: Path, pattern: re.Pattern[str]) -> bool:
 
 
 def archive_contains(file: Path, pattern: re.Pattern[str]) -> bool:
-    """Search a .tgz file. One that is damaged or too large to search may contain anything."""
+    """Return whether the decompressed content of a .tgz file may contain `pattern`.
+
+    Also return True if the archive is damaged or too large, because a match cannot be ruled out.
+    """
     try:
         with gzip.open(file) as stream:
             content = stream.read(MAX_MANIFEST_BYTES + 1)
@@ -88,7 +107,7 @@ def archive_contains(file: Path, pattern: re.Pattern[str]) -> bool:
 
 
 def decode_text(content: bytes) -> str:
-    """Decode UTF-8 or UTF-16. Raises UnreadableError."""
+    """Decode a file's content as UTF-8 or UTF-16. Raises UnreadableError if it is invalid."""
     try:
         return decoded(content)
     except UnicodeDecodeError as error:
@@ -97,7 +116,10 @@ def decode_text(content: bytes) -> str:
 
 
 def objects_in(value: object) -> Iterator[Fields]:
-    """Yield the object of a document, or the items of a List, however its kind is spelt."""
+    """Yield the Kubernetes objects in a parsed document.
+
+    A list of objects, such as a List or an LldapUserList, is replaced by its items.
+    """
     if not isinstance(value, Fields):
         return
     if is_list(value) and isinstance(value["items"], list):
@@ -108,22 +130,22 @@ def objects_in(value: object) -> Iterator[Fields]:
 
 
 def is_list(body: Fields) -> bool:
-    """Return whether kubectl applies the items of a mapping instead of the mapping itself."""
+    """Return whether kubectl treats `body` as a list of objects, and so applies its `items`."""
     return "items" in body and ("spec" not in body or str(body.get("kind")).endswith("List"))
 
 
 def mapping_in(fields: dict[str, Any], name: str) -> dict[str, Any]:
-    """Return a field that should be a mapping, or an empty mapping if it is not one."""
+    """Return `fields[name]` if it is a mapping, and otherwise an empty mapping."""
     value = fields.get(name)
     return value if isinstance(value, dict) else {}
 
 
 def list_in(fields: dict[str, Any], name: str) -> list[Any]:
-    """Return a field that should be a list, or an empty list if it is not one."""
+    """Return `fields[name]` if it is a list, and otherwise an empty list."""
     value = fields.get(name)
     return value if isinstance(value, list) else []
 
 
 def is_encrypted(body: Fields) -> bool:
-    """Return whether SOPS has encrypted values of the object."""
+    """Return whether the manifest was encrypted with SOPS, which adds a `sops` mapping."""
     return isinstance(body.get("sops"), dict)

@@ -1,4 +1,4 @@
-"""Objects in files, and what is found wrong with them."""
+"""Represents objects read from manifest files, and collects the problems found in them."""
 
 import difflib
 import enum
@@ -12,7 +12,8 @@ from controller.commands.reading.documents import Fields, Items
 from controller.commands.terminal.text import counted, printable
 from controller.harness import Resource
 
-MAX_SUGGESTIONS: Final = 100  # each compares with all names
+# Spelling suggestions are limited, because each one compares a name with all known names.
+MAX_SUGGESTIONS: Final = 100
 NAME_THE_NAMESPACE: Final = "Give --namespace, or pipe in what your tool builds"
 _SHOWN_CHARACTERS: Final = 1000
 _INDEX: Final = re.compile(r"\[[0-9]+\]")
@@ -21,23 +22,34 @@ _STEP: Final = re.compile(r"\[([0-9]{1,9})\]|\.?([^.\[]+)")
 
 @dataclass(frozen=True, slots=True, eq=False, repr=False)
 class FileObject:
-    """An object as a file has it. `resource` has metadata and a spec even if the file does not."""
+    """A Kubernetes object that was read from a manifest file or stream.
+
+    `body` is the parsed manifest, with line numbers. `resource` is a normalized form that has a
+    name, a namespace and a spec even if the manifest lacks them.
+    """
 
     file: str
     body: Fields
     resource: Resource
     is_namespace_assumed: bool = False
-    """Neither the manifest nor --namespace names one, so the tool that applies it decides."""
+    """Whether the namespace is a guess, because neither the manifest nor --namespace sets it."""
     unknown: dict[str, str] = field(default_factory=dict)
-    """The fields that a tool fills in or changes later, each with its variables if it has any."""
+    """The paths of the fields that Flux or Kustomize may change before the object is applied.
+
+    Each path maps to the `${VARIABLE}` names in the field, or to "" if the change comes from a
+    kustomization.
+    """
     builds: set[str] = field(default_factory=set)
-    """The kustomizations that include the object."""
+    """The file names of the kustomizations that include this object."""
 
     def __str__(self) -> str:
         return f"{self.resource.kind} {self.resource.key}"
 
     def knows(self, *paths: str) -> bool:
-        """Return whether these fields reach the cluster as the file has them."""
+        """Return whether the fields at `paths` will reach the cluster as the manifest has them.
+
+        This is false if a tool such as Kustomize or Flux may change a field or one of its parents.
+        """
         return not any(
             path == unknown or path.startswith((f"{unknown}.", f"{unknown}["))
             for unknown in self.unknown
@@ -45,12 +57,20 @@ class FileObject:
         )
 
     def is_applied_with(self, other: "FileObject") -> bool:
-        """Return False if the two objects may belong to different overlays, and so clusters."""
+        """Return whether this object and `other` are taken to be applied to the same cluster.
+
+        Return False if a kustomization may change either object and no kustomization includes both.
+        The objects may then belong to overlays for different clusters.
+        """
         is_moved = "" in (*self.unknown.values(), *other.unknown.values())
         return not is_moved or not self.builds.isdisjoint(other.builds)
 
     def shares_namespace(self, other: "FileObject") -> bool:
-        """Return whether both get to one namespace, wherever a tool puts those that name none."""
+        """Return whether this object and `other` will be applied to the same namespace.
+
+        If neither object has an explicit namespace, the deployment tool chooses it. They then count
+        as sharing a namespace only if they come from the same folder, stream or kustomization.
+        """
         if self.resource.namespace != other.resource.namespace:
             return False
         if not (self.is_namespace_assumed and other.is_namespace_assumed):
@@ -59,28 +79,35 @@ class FileObject:
 
     @property
     def source(self) -> str:
-        """The folder, build or stream. Tools give one namespace to all that it holds."""
+        """The folder, Kustomize build or stream from which the object was read.
+
+        Deployment tools apply the same default namespace to all objects of one such source.
+        """
         return self.file if self.file.startswith("<") else str(PurePath(self.file).parent)
 
     def line_of(self, path: str) -> int:
-        """Return the line of a field such as `spec.groups[2]`, or of its nearest parent."""
+        """Return the line number of a field such as `spec.groups[2]`.
+
+        If the manifest lacks the field, return the line of the closest parent field that exists.
+        """
         value: Any = self.body
         line = min(self.body.lines.values())
         for found in _STEP.finditer(path):
             lines: dict[Any, int] = value.lines if isinstance(value, (Fields, Items)) else {}
             step = int(found[1]) if found[1] else found[2]
-            if step not in lines:  # the key of a label may have dots
+            if step not in lines:
+                # A label key may contain dots, so try the rest of the path as a single key.
                 return lines.get(path[found.start(2) :], line)
             line, value = lines[step], value[step]
         return line
 
     def where(self, path: str) -> str:
-        """Name the object and the place of its field, for a message about another object."""
+        """Return "Kind namespace/name (file:line)" for the field at `path`, for use in messages."""
         return f"{self} ({self.file}:{self.line_of(path)})"
 
 
 class Level(enum.Enum):
-    """How a finding counts. The value is the word that its line begins with."""
+    """The severity of a finding. The value is the prefix of the message in the report."""
 
     MISTAKE = ""
     WARNING = "warning: "
@@ -88,7 +115,7 @@ class Level(enum.Enum):
 
 
 class Finding(NamedTuple):
-    """One line of the report. `line` is 0 for a whole file."""
+    """One line of the report on the manifests. `line` is 0 if it concerns the whole file."""
 
     file: str
     line: int
@@ -101,7 +128,10 @@ class Finding(NamedTuple):
 
 
 class Findings:
-    """Collects mistakes, which make the exit code 1, warnings, and what was not checked."""
+    """Collects the mistakes, warnings and "not checked" notes about the manifests.
+
+    Only mistakes make `validate` exit with code 1.
+    """
 
     def __init__(self) -> None:
         self._found: set[Finding] = set()
@@ -109,39 +139,52 @@ class Findings:
         self._suggestions = 0
 
     def add(self, file: str, line: int, message: str, level: Level = Level.MISTAKE) -> None:
-        """Report something about a file."""
+        """Add a finding for a line of a file, or for the whole file if `line` is 0."""
         self._found.add(Finding(file, line, message, level))
 
     def report(self, at: FileObject, path: str, message: str, level: Level = Level.MISTAKE) -> None:
-        """Report something about a field, even if its value is not known."""
+        """Add a finding for an object's field, even if a tool may still change that field."""
         self.add(at.file, at.line_of(path), f"{at}: {path}: {message}", level)
 
     def mistake(self, at: FileObject, path: str, message: str) -> None:
-        """Report a known value that the API server refuses, or the operator cannot act on."""
+        """Report a field value that the API server rejects or that the operator cannot act on.
+
+        Nothing is reported if a tool such as Kustomize or Flux may still change the field.
+        """
         if at.knows(path):
             self.report(at, path, message)
 
     def warning(self, at: FileObject, path: str, message: str) -> None:
-        """Report a known value that works, but probably not as it is meant."""
+        """Warn about a field value that is valid but probably not what the author intended.
+
+        Nothing is reported if a tool such as Kustomize or Flux may still change the field.
+        """
         if at.knows(path):
             self.report(at, path, message, Level.WARNING)
 
     def not_checked(self, at: FileObject, path: str, why: str) -> None:
-        """Report a field that cannot be checked. Objects with the same cause share a line."""
+        """Note that an object's field cannot be checked.
+
+        Notes with the same field and the same `why` are combined into one line of the report.
+        """
         self._unchecked.setdefault((_INDEX.sub("", path), why), []).append((at, path))
 
     def depends_on_namespace(self, at: FileObject, path: str) -> None:
-        """Report a field that would be a mistake only in a namespace that is assumed."""
+        """Note that a field cannot be checked, because a manifest does not state its namespace."""
         self.not_checked(at, path, "it depends on a namespace that no manifest names")
 
     def nearest(self, name: str, spellings: Iterable[tuple[str, str]]) -> str | None:
-        """Return the name whose spelling is most like `name`, until the limit is reached."""
+        """Suggest a replacement for the misspelled `name`, or return None if nothing is similar.
+
+        `spellings` has pairs of a text to compare with and the name to suggest for that text. After
+        MAX_SUGGESTIONS calls the result is always None, because the comparison is slow.
+        """
         self._suggestions += 1
         names = dict(spellings) if self._suggestions <= MAX_SUGGESTIONS else {}
         return names.get(nearest(name, names) or "")
 
     def all(self) -> list[Finding]:
-        """Return the findings by file and line."""
+        """Return all findings, sorted by file and line number."""
         found = [*self._found]
         for (_, why), places in self._unchecked.items():
             (at, path), others = places[0], len({each for each, _ in places}) - 1
@@ -151,12 +194,12 @@ class Findings:
         return sorted(found, key=lambda each: each[:3])
 
     def count(self, level: Level = Level.MISTAKE) -> int:
-        """Count the mistakes or the warnings."""
+        """Return the number of mistakes, or of warnings if `level` is WARNING."""
         return sum(each.level is level for each in self._found)
 
 
 def nearest(name: str, names: Collection[str]) -> str | None:
-    """Return the one of `names` that is most like `name`, if any is."""
+    """Return the entry of `names` that is most similar to `name`, or None if none is close."""
     lowered = {each.lower(): each for each in names}
     found = difflib.get_close_matches(name.lower()[:255], lowered, n=1, cutoff=0.65)
     return lowered[found[0]] if found else None

@@ -1,7 +1,10 @@
-"""Finds out, without running Kustomize, which of our objects a kustomization may change.
+"""Works out which lldap objects a kustomization may change, without running Kustomize.
 
-The answer errs on one side: an object that may change is not checked, and the user is told to
-give `-k`.
+The analysis is conservative. If a kustomization may change a field, that field is not checked, and
+the user is advised to pass `-k` so that the real build is checked instead.
+
+The commands that write manifests also use this module, to predict the namespace and name that an
+object gets and to find the patches that apply to it.
 """
 
 import os
@@ -37,7 +40,10 @@ _EVERYTHING: Final = ("metadata", "spec")
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Kustomization:
-    """A kustomization.yaml, or the spec of a Flux Kustomization. `folder` has no links in it."""
+    """A parsed kustomization.yaml, or the spec of a Flux Kustomization.
+
+    `folder` is the folder that it builds, with symbolic links resolved.
+    """
 
     file: str
     folder: Path
@@ -45,22 +51,28 @@ class Kustomization:
     is_flux: bool = False
 
     def locate(self, name: object) -> Path:
-        """Return the real path of a file or folder that the kustomization names."""
+        """Resolve a path that is relative to the kustomization's folder, following symlinks."""
         return Path(os.path.realpath(self.folder / str(name).replace("\0", "")))
 
 
 @dataclass(frozen=True, slots=True)
 class Unapplied:
-    """Why a file of the inputs may never get to the cluster."""
+    """The reason why Flux or Kustomize may never apply an input file to the cluster."""
 
     why: str
     only_with_flux: bool = False
-    """The file is outside all paths of Flux, which matters only if Flux has applied it."""
+    """Whether the only problem is that the file is outside the path of every Flux Kustomization.
+
+    This matters only for objects that Flux manages, because another tool may apply the file.
+    """
 
 
 @dataclass(frozen=True, slots=True)
 class _Rewrite:
-    """A patch, replacement, transformer or generator. An empty target selects every object."""
+    """A patch, replacement, transformer or Secret generator of a kustomization.
+
+    `target` selects the objects that it may change. An empty `target` selects every object.
+    """
 
     file: Path
     target: dict[str, Any]
@@ -68,10 +80,14 @@ class _Rewrite:
 
 
 class Kustomizations:
-    """The kustomizations among the inputs, and those that they include."""
+    """The kustomizations found in a command's input files, plus the ones that they include."""
 
     def __init__(self, read_objects: Callable[[Path], Sequence[FileObject]]) -> None:
-        """`read_objects` returns our objects in a file, also in one that is not an input."""
+        """Create an empty collection of kustomizations.
+
+        `read_objects` returns the lldap objects in a file. It is also called for files that a
+        kustomization includes but that the user did not pass to the command.
+        """
         self._read_objects = read_objects
         self._by_folder: dict[Path, Kustomization | None] = {}
         self._given: list[Kustomization] = []
@@ -82,17 +98,22 @@ class Kustomizations:
         self._rewrites = cache(lambda each: list(_rewrites(each)))
 
     def add_file(self, file: Path) -> None:
-        """Add a kustomization.yaml of the inputs."""
+        """Read a kustomization.yaml and add it to the collection."""
         folder = Path(os.path.realpath(file.parent))
         self._given.append(found := _read(file, folder))
         self._by_folder[folder] = found
 
     def add_flux(self, file: Path, spec: dict[str, Any], inputs: Iterable[Path]) -> None:
-        """Add a Flux Kustomization, whose path begins at some folder above its file."""
+        """Add the Flux Kustomization that is defined in `file`.
+
+        Its `spec.path` is relative to the repository root, which is not known here. The path is
+        therefore tried against each parent folder of `file`, nearest first. If it exists in none of
+        them, the Kustomization is ignored.
+        """
         real = Path(os.path.realpath(file))
         self._flux_files.add(real)
         path = str(spec.get("path") or "").replace("\0", "").lstrip("/")
-        folder = next((root / path for root in real.parents if os.path.isdir(root / path)), None)  # noqa: PTH112 - it never raises
+        folder = next((root / path for root in real.parents if os.path.isdir(root / path)), None)  # noqa: PTH112 - unlike Path.is_dir, never raises
         if folder is not None:
             folder = Path(os.path.realpath(folder))
             below = [] if self._in(folder) else self._scan(folder, inputs)
@@ -100,13 +121,16 @@ class Kustomizations:
             self._given.append(Kustomization(str(file), folder, spec | fields, is_flux=True))
 
     def add_flux_file(self, file: Path) -> None:
-        """Add the Flux Kustomizations of a file that is not an input."""
+        """Read a file and add each Flux Kustomization that it defines."""
         for body in _mappings(_values(file)):
             if str(body.get("apiVersion")).startswith(FLUX_GROUP):
                 self.add_flux(file, mapping_in(body, "spec"), ())
 
     def _scan(self, folder: Path, inputs: Iterable[Path]) -> list[Path]:
-        """List what Flux finds in a folder: YAML files, and subfolders with a kustomization."""
+        """Return the input paths that Flux applies from a folder that has no kustomization.yaml.
+
+        Flux takes each YAML file, except that a subfolder with a kustomization is taken as a whole.
+        """
         found = []
         for file in (each for each in inputs if each.is_relative_to(folder)):
             above = (folder / each for each in reversed(file.relative_to(folder).parents))
@@ -117,7 +141,10 @@ class Kustomizations:
         return list(dict.fromkeys(found))
 
     def find_unapplied(self, files: Collection[Path]) -> dict[Path, Unapplied]:
-        """Return the files to which no chain of kustomizations leads from the top."""
+        """Return the `files` that Flux or Kustomize may never apply, each with the reason.
+
+        A file is applied if a top-level kustomization includes it, directly or indirectly.
+        """
         flux = [each for each in self._given if each.is_flux]
         plain = {each.folder: each for each in self._given if not each.is_flux}
         tops = [each for each in plain.values() if plain.keys().isdisjoint(each.folder.parents)]
@@ -137,7 +164,13 @@ class Kustomizations:
         return found
 
     def _reached_by(self, flux: Sequence[Kustomization]) -> set[Path]:
-        """Return the files of those Flux Kustomizations that are applied themselves."""
+        """Return the paths that Flux applies through the Flux Kustomizations in `flux`.
+
+        A Flux Kustomization counts only if its own manifest is applied too. That is assumed if it
+        includes its own file, or if the file is neither in the folder of another Flux Kustomization
+        nor omitted by a kustomization.yaml above it. Each Kustomization that counts can then apply
+        further ones.
+        """
         files = {each: Path(os.path.realpath(each.file)) for each in flux}
         folders = {each.folder for each in flux}
         waiting = [
@@ -154,7 +187,7 @@ class Kustomizations:
         return reached
 
     def patch_files(self) -> set[Path]:
-        """Return the files that hold patches, which are not whole objects."""
+        """Return the files that kustomizations use only as patches, and not as resources."""
         reached = {each for given in self._given for each in self._below(given)}
         patches = {
             each.locate(name)
@@ -165,7 +198,10 @@ class Kustomizations:
         return patches.difference(*(self._files_of(each) for each in self._given))
 
     def mark_changes(self, inputs: Mapping[Path, Sequence[FileObject]]) -> list[Kustomization]:
-        """Mark the fields that a build may change as unknown, and return who changes them."""
+        """Add the fields that a Kustomize build may change to each object's `unknown` fields.
+
+        Return the kustomizations that may change, add or leave out lldap objects.
+        """
         changing = {}
         for given in self._given:
             files = self._files_of(given)
@@ -177,10 +213,13 @@ class Kustomizations:
                     each.unknown.update(dict.fromkeys(paths, ""))
                     changing[given] = True
             if not objects and any(_names_our_kind(each.target) for each in _rewrites(given)):
-                changing[given] = True  # It patches objects of a remote base or of a chart.
+                # The kustomization patches lldap objects but includes none from local files,
+                # so the objects presumably come from a remote base or a Helm chart.
+                changing[given] = True
             for each in objects:
                 each.builds.add(given.file)
-        # A file that no kustomization lists may be a patch, so none of its fields is certain.
+        # A file that no kustomization lists may be a patch, so mark all its fields as unknown.
+        # Objects with the same name in separate overlays may end up in different namespaces.
         for doubts, paths in (
             (self._unlisted(inputs), _EVERYTHING),
             (self._alternatives(inputs), ["metadata.namespace"]),
@@ -192,13 +231,21 @@ class Kustomizations:
         return list(changing)
 
     def lacking(self, file: Path) -> Kustomization | None:
-        """Return the nearest kustomization above a file, unless one above it lists the file."""
+        """Return the kustomization that omits `file` from its `resources`.
+
+        This is the nearest kustomization in the file's folder or a parent folder. Return None if
+        there is no such kustomization, or if any of them already includes the file.
+        """
         above = list(self._above(file.parent))
         is_listed = any(file in self._paths_of(each) for each in above)
         return above[0] if above and not is_listed else None
 
     def find_settings(self, field: str, folder: Path) -> list[Kustomization]:
-        """Return who has the last word on a field for a folder's files, in each of its builds."""
+        """Return the kustomizations that set `field`, such as `namespace`, for files in `folder`.
+
+        If several nested kustomizations set the field, only the outermost is returned. The result
+        has several entries if several overlays include the folder.
+        """
         above = list(self._above(folder))
         around = (e for e in self._given if e.is_flux and folder.is_relative_to(e.folder))
         flux = max(around, key=lambda each: len(each.folder.parts), default=None)
@@ -209,11 +256,16 @@ class Kustomizations:
         return [each for each in found if not any(each in self._below(e)[1:] for e in found)]
 
     def find_applied_names(self, folder: Path, name: str) -> set[str]:
-        """Return the name that an object in the folder gets in each build that includes it."""
+        """Return the names that an object in `folder` gets after `namePrefix` and `nameSuffix`.
+
+        There can be several names, because each overlay that includes the folder may rename the
+        object differently.
+        """
         above = list(self._above(folder))
         around = (e for e in self._given if e.is_flux and folder.is_relative_to(e.folder))
         flux = max(around, key=lambda each: len(each.folder.parts), default=None)
-        # Flux scans a path that has no kustomization.yaml, and applies the folder from there.
+        # If a Flux Kustomization's path has no kustomization.yaml, Flux scans the subfolders
+        # itself. The Flux Kustomization then includes `folder` without listing it.
         scanning = flux if flux and not self._in(flux.folder) else None
         nearest = next(iter(above), scanning)
         if nearest is None:
@@ -227,7 +279,11 @@ class Kustomizations:
         known: Collection[Kustomization],
         scanning: Kustomization | None,
     ) -> Iterator[str]:
-        """Apply the prefix and suffix of the last kustomization, then of those that include it."""
+        """Yield the final names of an object after all kustomizations have renamed it.
+
+        Apply the prefix and suffix of the last kustomization in `chain`, then recurse into each
+        kustomization that includes it.
+        """
         current = chain[-1]
         parents: list[Kustomization | None] = [
             each
@@ -238,7 +294,8 @@ class Kustomizations:
         if not parents and scanning and scanning not in chain:
             parents = [scanning]
         for parent in parents or [None]:
-            # Flux writes its own fields over those of the kustomization.yaml at its path.
+            # A prefix or suffix in a Flux Kustomization replaces the one in the
+            # kustomization.yaml at its `spec.path`, instead of being added to it.
             is_overwritten = parent and parent.is_flux and parent.folder == current.folder
             skipped = parent.fields if parent and is_overwritten else {}
             renamed = name
@@ -254,7 +311,10 @@ class Kustomizations:
                 yield from self._rename(renamed, (*chain, parent), known, scanning)
 
     def find_patches(self, file: Path, kind: str, name: str) -> Iterator[tuple[Path, object]]:
-        """Yield the file and the content of all that may rewrite one object of a file."""
+        """Yield each patch, replacement or transformer that may change the named object in `file`.
+
+        Each result is the path of the file that defines the change, and its parsed content.
+        """
         for top in dict.fromkeys([*self._above(file.parent), *self._given]):
             is_scanned = not self._in(top.folder) and file.is_relative_to(top.folder)
             if is_scanned or file in self._paths_of(top):
@@ -264,7 +324,7 @@ class Kustomizations:
                         yield each.file, each.content
 
     def _above(self, start: Path) -> Iterator[Kustomization]:
-        """Yield the kustomizations of a folder and of those above it in the repository."""
+        """Yield the kustomizations in `start` and its parent folders, up to the Git root."""
         for folder in (start, *start.parents):
             yield from filter(None, [self._in(folder)])
             if os.path.lexists(folder / ".git"):
@@ -273,7 +333,10 @@ class Kustomizations:
     def _unlisted(
         self, inputs: Mapping[Path, Sequence[FileObject]]
     ) -> Iterator[tuple[Kustomization, Sequence[FileObject]]]:
-        """Yield objects that lie in a kustomization's folder and that no build includes."""
+        """Yield the objects of files that are below a kustomization but are included by none.
+
+        Each result is the nearest kustomization and the objects of one file.
+        """
         for file, objects in inputs.items():
             if objects and not objects[0].builds:
                 owner = next(filter(None, map(self._by_folder.get, file.parents)), None)
@@ -283,7 +346,11 @@ class Kustomizations:
     def _alternatives(
         self, inputs: Mapping[Path, Sequence[FileObject]]
     ) -> Iterator[tuple[Kustomization, Sequence[FileObject]]]:
-        """Yield objects of one name that no build includes together, as in two overlays."""
+        """Yield sets of objects that have the same kind, namespace and name in separate builds.
+
+        This happens when two overlays each define their own version of an object. Each set comes
+        with a kustomization that includes its first object.
+        """
         by_name, by_file = defaultdict(list), {each.file: each for each in self._given}
         for each in (each for objects in inputs.values() for each in objects if each.builds):
             by_name[str(each)].append(each)
@@ -301,7 +368,10 @@ class Kustomizations:
     def _find_below(
         self, top: Kustomization, fields: Sequence[str] = _INCLUDES
     ) -> list[Kustomization]:
-        """Return a kustomization and all that it includes, each once even in a cycle."""
+        """Return `top` and all kustomizations that it includes, directly or indirectly.
+
+        Each kustomization is returned once, even if the includes form a cycle.
+        """
         found = [top]
         for each in found:
             for path in _included(each, fields):
@@ -310,11 +380,14 @@ class Kustomizations:
         return found
 
     def _components(self, top: Kustomization) -> list[Kustomization]:
-        """Return a kustomization and its components, which change its objects too."""
+        """Return `top` and its Kustomize components, whose patches also apply to its objects."""
         return self._below(top, ("components",))
 
     def _paths_of(self, top: Kustomization) -> dict[Path, None]:
-        """Return in order all that a kustomization includes, whether it exists or not."""
+        """Return the paths that `top` includes, directly or indirectly, as an ordered set.
+
+        Paths that do not exist are returned too.
+        """
         if top not in self._paths:
             paths = (path for each in self._below(top) for path in _included(each, _INCLUDES))
             self._paths[top] = dict.fromkeys(paths)
@@ -332,7 +405,7 @@ def _read(file: Path, folder: Path) -> Kustomization:
 
 
 def _values(source: Path | str) -> Iterator[Any]:
-    """Yield the documents of a file or text that can be read."""
+    """Yield the parsed documents of a file or text, silently skipping unreadable ones."""
     try:
         text = source if isinstance(source, str) else decode_text(read_bytes(source))
         yield from (each.value for each in read_documents(text) if each.value is not None)
@@ -407,9 +480,13 @@ def _mappings(values: Iterable[Any]) -> Iterator[dict[str, Any]]:
 
 
 def _may_select(target: dict[str, Any], kind: str, name: str, *, may_rename: bool = True) -> bool:
-    """Return whether a selector may match. Its fields are regular expressions."""
+    """Return whether the Kustomize selector `target` may match an object of this kind and name.
+
+    The selector's group, kind and name are regular expressions.
+    """
     wanted = {"group": "" if kind == "Secret" else GROUP, "kind": kind}
-    # A name may be the one that the object has after a base gave it a prefix or suffix.
+    # The selector may use the object's name after a base has added a prefix or suffix. With
+    # `may_rename`, any selector name that contains `name` therefore counts as a match.
     given = str(target.get("name") or "")
     return ((may_rename and name in given) or _may_match(given, name)) and all(
         _may_match(str(target.get(field) or ""), text) for field, text in wanted.items()
@@ -417,6 +494,10 @@ def _may_select(target: dict[str, Any], kind: str, name: str, *, may_rename: boo
 
 
 def _may_match(pattern: str, text: str) -> bool:
-    """Decide for names and lists of names, such as `(Deployment|Job)`; any other pattern may."""
+    """Return whether the regular expression `pattern` may match `text`.
+
+    Only plain names and alternatives such as `(Deployment|Job)` are evaluated. Any other pattern,
+    including an empty one, is assumed to match.
+    """
     names = pattern.strip("^()$").split("|")
     return not all(re.fullmatch(r"[\w.-]+", name) for name in names) or text in names

@@ -1,4 +1,4 @@
-"""Runs Kustomize for `-k`."""
+"""Runs Kustomize to build the folders that are passed with `-k`."""
 
 import os
 import shutil
@@ -15,11 +15,12 @@ _PROGRAMS: Final = {"kubectl": "kustomize", "kustomize": "build"}
 
 
 def build_kustomization(folder: str, pipe_from: Callable[[str, str], str]) -> bytes:
-    """Return what `kubectl kustomize` or `kustomize build` prints. Raises UnreadableError.
+    """Run `kubectl kustomize` or `kustomize build` on `folder`, and return the output.
 
-    `pipe_from` writes the command line with which users give their own build of a folder.
+    Raises UnreadableError if the build fails. `pipe_from` formats a shell command for that error's
+    message, which shows users how to run the build themselves and pipe it in.
     """
-    if not os.path.isdir(folder):  # noqa: PTH112 - it never raises
+    if not os.path.isdir(folder):  # noqa: PTH112 - unlike Path.is_dir, never raises
         raise UnreadableError(0, "-k needs a readable folder with a kustomization.yaml")
     program = next(filter(shutil.which, _PROGRAMS), None)
     if program is None:
@@ -30,8 +31,8 @@ def build_kustomization(folder: str, pipe_from: Callable[[str, str], str]) -> by
         raise UnreadableError(0, why)
     name = f"{program} {_PROGRAMS[program]}"
     try:
-        # An absolute path cannot be taken for a flag or for the URL of a repository.
-        built = subprocess.run(  # noqa: S603 - no shell
+        # Pass an absolute path, so that Kustomize cannot mistake it for a flag or a Git URL.
+        built = subprocess.run(  # noqa: S603 - the command runs without a shell
             [program, _PROGRAMS[program], str(Path(folder).absolute())],
             stdin=subprocess.DEVNULL,
             capture_output=True,
@@ -43,7 +44,8 @@ def build_kustomization(folder: str, pipe_from: Callable[[str, str], str]) -> by
     except OSError as error:
         raise UnreadableError(0, f"{name} cannot be started ({error.strerror})") from None
     if built.returncode:
-        # Kustomize quotes the manifest that it cannot parse, which may be a Secret.
+        # Do not show Kustomize's error output. It quotes any manifest that Kustomize cannot
+        # parse, and that manifest may be a Secret.
         why = (
             f"{name} failed with exit code {built.returncode}: run it on this folder to see why. "
             "If the build needs flags, such as --enable-helm or --enable-alpha-plugins, add them "

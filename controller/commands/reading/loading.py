@@ -1,4 +1,4 @@
-"""Reads the inputs of a command: the objects of our kinds, and the Secrets that they name."""
+"""Loads the lldap objects and the Secrets from the manifests given to `validate` or `plan`."""
 
 import io
 import os
@@ -50,26 +50,30 @@ _TEMPLATE: Final = re.compile(r"\{\{")
 
 @dataclass(slots=True)
 class Loaded:
-    """What the inputs hold. Secrets are by `namespace/name`."""
+    """The objects and Secrets in a command's input. Secrets are keyed by `namespace/name`."""
 
     objects: list[FileObject] = field(default_factory=list)
     secrets: dict[str, FileObject] = field(default_factory=dict)
     hidden_secrets: dict[str, str] = field(default_factory=dict)
-    """The Secrets whose values the inputs do not show, each with the reason."""
+    """The Secrets whose values cannot be read, such as encrypted ones, each with the reason."""
     unread: list[str] = field(default_factory=list)
-    """The files that may declare further objects, but were not read or not understood."""
+    """The files that may define more lldap objects, but were skipped or could not be parsed."""
     skipped: dict[str, str] = field(default_factory=dict)
-    """The files that seem to have objects which were not read, each with the reason."""
+    """The files that seem to contain lldap objects but were skipped, each with the reason."""
     unapplied: dict[str, Unapplied] = field(default_factory=dict)
-    """The files that were read, and that Flux or Kustomize may pass over."""
+    """The files that were read but that Flux or Kustomize may never apply, each with the reason."""
     needs_build: bool = False
-    """Whether Kustomize or Helm may change, add or leave out one of the objects."""
+    """Whether Kustomize or Helm may change, add or leave out an lldap object."""
 
 
 def load_objects(
     inputs: Inputs, stdin: BinaryIO, findings: Findings, *, may_be_empty: bool = False
 ) -> Loaded:
-    """Read all inputs. Finding no object is reported, unless they `may_be_empty`."""
+    """Read the files, Kustomize builds and standard input that `inputs` selects.
+
+    Problems are added to `findings`. An input without any lldap object is reported as a problem
+    too, unless `may_be_empty` is true.
+    """
     loader = _Loader(inputs, findings)
     loader.read_files()
     for folder in inputs.kustomize:
@@ -86,11 +90,11 @@ def load_objects(
 
 
 class _Loader:
-    """Decides which files are ours, and collects what they hold."""
+    """Selects the relevant input files, and collects their lldap objects and Secrets."""
 
     def __init__(self, inputs: Inputs, findings: Findings) -> None:
         self.has_left_out = False
-        """Whether objects may be in what is excluded or named as not checked."""
+        """Whether a path was excluded or reported as not checked, so objects may be missing."""
         self._loaded = Loaded()
         self._inputs = inputs
         self._findings = findings
@@ -98,7 +102,7 @@ class _Loader:
         self._unreadable_secrets: list[tuple[str, str]] = []
 
     def read_files(self) -> None:
-        """Read the files and folders, except patches and the files of other programs."""
+        """Read the input files and folders, skipping Kustomize patches and unrelated files."""
         kustomizations, files = Kustomizations(self._objects_in), {}
         listed = self._list_files()
         self._name_hidden_files(listed)
@@ -125,7 +129,7 @@ class _Loader:
             self._loaded.unread += [each.file for each in changing[:1]]
 
     def read_build(self, folder: str) -> None:
-        """Read what Kustomize builds of a folder."""
+        """Build `folder` with Kustomize and read the resulting manifests."""
         name = f"<kustomize {folder}>"
         try:
             built = io.BytesIO(build_kustomization(folder, self._inputs.pipe_from))
@@ -135,7 +139,7 @@ class _Loader:
             self.add(read_manifests(name, built, self._inputs))
 
     def add(self, manifests: Manifests) -> None:
-        """Add what a file or stream holds, and report what is wrong with its form."""
+        """Add the objects and Secrets of one file or stream, and report its parse errors."""
         self._loaded.objects += manifests.objects
         self._loaded.secrets |= manifests.secrets
         self._loaded.hidden_secrets |= manifests.hidden_secrets
@@ -147,7 +151,7 @@ class _Loader:
             self._not_checked(manifests.name, line, why)
 
     def finish(self) -> Loaded:
-        """Report the fields that cannot be checked, and return all that was read."""
+        """Report the fields that cannot be checked, and return the loaded objects and Secrets."""
         loaded = self._loaded
         for each in loaded.objects:
             for path, variables in each.unknown.items():
@@ -173,7 +177,7 @@ class _Loader:
                 )
 
     def _list_files(self) -> dict[Path, Path]:
-        """Return each file once, by its real path."""
+        """Return the input files, keyed by their symlink-resolved path to remove duplicates."""
         files = (file for path in self._given() for file in self._walk(path))
         return {Path(os.path.realpath(file)): file for file in files}
 
@@ -187,13 +191,19 @@ class _Loader:
         return is_excluded
 
     def _name_hidden_files(self, listed: Collection[Path]) -> None:
-        """Name the hidden manifests, which kubectl applies, and which mostly are another tool's."""
+        """Report hidden files that seem to contain lldap objects as not checked.
+
+        Hidden files are not read, because they usually belong to another tool. kubectl does apply
+        hidden manifests, however, so the user needs to know that they were skipped.
+        """
 
         def is_skipped(path: Path) -> bool:
             return path.name == ".git" or self._inputs.is_excluded(path)
 
         for folder in filter(os.path.isdir, self._given()):
-            with suppress(OSError):  # A visible folder that cannot be read is reported already.
+            # Ignore read errors here, because `_walk` has already reported unreadable folders
+            # that are not hidden.
+            with suppress(OSError):
                 for file in walk_files(folder, is_skipped, hidden=True):
                     is_new = file.suffix in SUFFIXES and Path(os.path.realpath(file)) not in listed
                     if is_new and may_be_ours(file):
@@ -209,7 +219,8 @@ class _Loader:
                 if file.suffix.lower() in SUFFIXES or file.name in KUSTOMIZATION_NAMES:
                     yield file
                 elif _chart_of(file) and file.name != "NOTES.txt":
-                    yield file  # Helm renders a template with any name.
+                    # Helm renders the files in `templates` whatever their extension is.
+                    yield file
                 elif file.suffix == ".tgz" and (file.parent.parent / "Chart.yaml").is_file():
                     if archive_contains(file, OUR_KINDS):
                         self._ask_for_helm(file.parent.parent)
@@ -227,7 +238,9 @@ class _Loader:
 
     def _read_file(self, file: Path) -> Manifests:
         name = str(file)
-        if not file.is_file():  # A pipe, as in <(helm template), can be read only once.
+        # A pipe such as `<(helm template)` can be read only once, so parse it without first
+        # searching it for relevant kinds.
+        if not file.is_file():
             return read_manifests(name, file, self._inputs)
         try:
             if not contains(file, _RELEVANT):
@@ -301,6 +314,6 @@ class _Loader:
 
 
 def _chart_of(file: Path) -> Path | None:
-    """Return the folder of the Helm chart whose template the file is."""
+    """Return the Helm chart's folder if `file` is below a chart's `templates`, or else None."""
     charts = (folder.parent for folder in file.parents if folder.name == "templates")
     return next((chart for chart in charts if (chart / "Chart.yaml").is_file()), None)

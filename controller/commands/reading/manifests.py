@@ -1,4 +1,4 @@
-"""Sorts the documents of one file or stream into our objects, Secrets, and everything else."""
+"""Classifies the manifests of one file or stream as lldap objects, Secrets or other kinds."""
 
 import re
 from collections.abc import Iterator
@@ -35,7 +35,8 @@ SECRET_KINDS: Final = re.compile(
 _FLUX_PATH: Final = re.compile(r"\bpath[\"']?:[\s\"']*([\w./-]+)")
 
 ENCRYPTED: Final = "the Secret is encrypted"
-# Kinds from which a controller makes a Secret, and the field of the spec that may name it.
+# Other controllers create a Secret from objects of these kinds. Each value is the spec field whose
+# `name` sets the Secret's name. Without that field, the Secret has the name of the object.
 _SECRET_MAKERS: Final = {
     "ExternalSecret": "target",
     "VaultStaticSecret": "destination",
@@ -46,22 +47,25 @@ _SECRET_MAKERS: Final = {
 
 @dataclass(slots=True)
 class Manifests:
-    """What one file or stream holds. Secrets are by `namespace/name`."""
+    """The relevant contents of one file or stream. Secrets are keyed by `namespace/name`."""
 
     name: str
     objects: list[FileObject] = field(default_factory=list)
     secrets: dict[str, FileObject] = field(default_factory=dict)
     hidden_secrets: dict[str, str] = field(default_factory=dict)
     broken_secrets: list[str] = field(default_factory=list, repr=False)
-    """The texts of documents that seem to be Secrets and cannot be parsed."""
+    """The raw text of each document that looks like a Secret but cannot be parsed."""
     flux_kustomizations: list[dict[str, Any]] = field(default_factory=list)
     errors: list[tuple[int, str]] = field(default_factory=list)
     embedded: list[int] = field(default_factory=list)
-    """The lines of documents that hold our objects as values, as those of a Helm chart can."""
+    """The line numbers of documents with lldap objects nested inside, such as Helm values."""
 
 
 def may_be_ours(file: Path) -> bool:
-    """Tell whether a file mentions one of our kinds, or cannot be searched."""
+    """Return whether a file may contain lldap objects, judging by a search of its text.
+
+    Also return True if the file cannot be read.
+    """
     try:
         return contains(file, OUR_KINDS)
     except UnreadableError:
@@ -69,7 +73,10 @@ def may_be_ours(file: Path) -> bool:
 
 
 def read_manifests(name: str, source: Path | BinaryIO, inputs: Inputs) -> Manifests:
-    """Read a file or stream."""
+    """Parse a file or stream and classify its manifests.
+
+    Read errors and syntax errors are not raised, but are collected in the result's `errors`.
+    """
     manifests = Manifests(name)
     try:
         for document in read_documents(decode_text(read_bytes(source))):
@@ -86,14 +93,18 @@ def read_manifests(name: str, source: Path | BinaryIO, inputs: Inputs) -> Manife
 
 
 def _bodies(document: Document, manifests: Manifests) -> Iterator[Fields]:
-    """Yield the objects of a document, and note what kubectl refuses of its form."""
+    """Yield the Kubernetes objects in a document, expanding a List into its items.
+
+    Structural problems, such as syntax errors and duplicate keys, are added to `manifests.errors`.
+    """
     value, errors = document.value, manifests.errors
     if document.error is not None:
         errors.append((document.error.line, str(document.error)))
         if SECRET_KINDS.search(document.text):
             manifests.broken_secrets.append(document.text)
         if FLUX_GROUP in document.text and (path := _FLUX_PATH.search(document.text)):
-            # It may do anything to the objects below its path, as a transformer may.
+            # This Flux Kustomization cannot be parsed, so assume that it may change any object
+            # below its path. Recording it with a dummy transformer has that effect.
             manifests.flux_kustomizations.append({"path": path[1], "transformers": ["unknown"]})
         return
     if document.repeated_keys and OUR_KINDS.search(document.text):
@@ -115,7 +126,10 @@ def _bodies(document: Document, manifests: Manifests) -> Iterator[Fields]:
 
 
 def _typed(item: Fields, of: Fields) -> Fields:
-    """Give an item without a kind that of its list: an LldapUserList holds LldapUsers."""
+    """Fill in `kind` and `apiVersion` from the enclosing list if an item has neither.
+
+    For example, the items of an LldapUserList get the kind LldapUser.
+    """
     kind = str(of.get("kind")).removesuffix("List")
     if kind and item and not item.get("kind") and not item.get("apiVersion"):
         item.lines |= dict.fromkeys(("kind", "apiVersion"), min(item.lines.values()))
@@ -124,7 +138,7 @@ def _typed(item: Fields, of: Fields) -> Fields:
 
 
 def _list_problem(value: Fields, items: list[Fields]) -> str | None:
-    """Say why kubectl refuses a list."""
+    """Return the reason why kubectl would reject this List, or None if the List is valid."""
     if value.get("apiVersion") is None or not str(value.get("kind")).endswith("List"):
         return "a list of objects needs apiVersion: v1 and kind: List"
     if not isinstance(value["items"], list) or len(items) < len(value["items"]):
@@ -167,14 +181,18 @@ def _sort(found: FileObject, manifests: Manifests) -> None:
 
 
 def _seems_ours(body: Fields) -> bool:
-    """Recognize our objects even with a mistake in apiVersion or kind, or in the name of either."""
+    """Return whether a manifest seems to be meant as an lldap object.
+
+    Either the kind or the API group is enough, so that a manifest with a typo in `kind` or
+    `apiVersion` is reported instead of being ignored.
+    """
     return str(body.get("kind")).lower() in {kind.singular for kind in KINDS} or any(
         isinstance(value, str) and value.strip().startswith(f"{GROUP}/v") for value in body.values()
     )
 
 
 def _embeds_objects(value: object) -> bool:
-    """Return whether one of our objects lies somewhere below a value, also as text."""
+    """Return whether an lldap object is nested anywhere in `value`, as a mapping or as a string."""
     if isinstance(value, str):
         return API_VERSION in value and "spec" in value
     if isinstance(value, dict):
@@ -184,7 +202,10 @@ def _embeds_objects(value: object) -> bool:
 
 
 def _hides_objects(value: object) -> bool:
-    """Return whether a document has our objects in a form that kubectl does not take."""
+    """Return whether a document holds lldap objects as a bare list or string.
+
+    kubectl rejects such a document, because it expects a mapping.
+    """
     if isinstance(value, list):
         return any(
             isinstance(item, Fields) and "spec" in item and _seems_ours(item) for item in value

@@ -1,7 +1,7 @@
-"""What templates and encryption tools leave in a file where a value is to come.
+"""Detects text that stands in for a real value, such as a template variable or ciphertext.
 
-A form that a random password may hold by chance, such as `$NAME`, counts only as the whole text
-and with a name that reads like a variable's.
+A random password can contain a pattern such as `$NAME` by chance. Such a pattern therefore counts
+as a placeholder only if it is the whole text and its name looks like a variable name.
 """
 
 import re
@@ -18,20 +18,27 @@ _ENCRYPTED: Final = "encrypted text"
 
 _ANYWHERE: Final = {
     _VARIABLES: (
-        rf"\$\{{(?=[\w.-]{{2}}){_NAME}(?:[:=?+,^/#%(\[][^}}]{{0,200}})?\}}",  # envsubst, Flux
-        r"\$\([A-Z][A-Z0-9_]{2,200}\)",  # Kubernetes, make
-        r"\$\((?:[a-z]{2,20} |<)[^)]{3,200}\)",  # a shell
+        # Match `${NAME}` and `${NAME:=default}`, as used by envsubst and Flux.
+        rf"\$\{{(?=[\w.-]{{2}}){_NAME}(?:[:=?+,^/#%(\[][^}}]{{0,200}})?\}}",
+        # Match `$(NAME)`, as used by Kubernetes and make.
+        r"\$\([A-Z][A-Z0-9_]{2,200}\)",
+        # Match a shell's command substitution, such as `$(cat file)`.
+        r"\$\((?:[a-z]{2,20} |<)[^)]{3,200}\)",
         r"@\$[A-Z][A-Z_]{3,200}\Z",
     ),
     _TEMPLATES: (
-        r"\{\{-?\s[^{}]{1,500}\}\}|\{\{\$?\.?[A-Za-z_]{2}[^{}]{0,500}\}\}",  # Go, Jinja, Mustache
+        # Match `{{ ... }}`, as used by Go templates, Jinja and Mustache.
+        r"\{\{-?\s[^{}]{1,500}\}\}|\{\{\$?\.?[A-Za-z_]{2}[^{}]{0,500}\}\}",
         r"\{%-?\s[^%]{1,500}%\}|<%[=-]?\s[^%]{1,500}%>",
-        "<no value>",  # what Go writes for a value that is missing
+        # A Go template prints this text for a missing value.
+        "<no value>",
     ),
     _REFERENCES: (r"<path:[^<>#]{1,500}#[^<>]{1,200}>", r"<SOPS:\w{1,200}:PLACEHOLDER>"),
     _ENCRYPTED: (
-        r"ENC\[(?:AES256_GCM|PKCS7|GPG|KMS),",  # SOPS, eyaml
-        r"\A(?:\*\*SOPS\*\*|KipTT1BTKio=)\Z",  # the mask of `flux build`, also in base64
+        # Match values that SOPS or eyaml has encrypted.
+        r"ENC\[(?:AES256_GCM|PKCS7|GPG|KMS),",
+        # `flux build` masks encrypted values as `**SOPS**`, in plain text or in base64.
+        r"\A(?:\*\*SOPS\*\*|KipTT1BTKio=)\Z",
         r"\$ANSIBLE_VAULT;",
         r"-----BEGIN (?:AGE ENCRYPTED FILE|PGP MESSAGE)-----",
         r"\A(?:age-encryption\.org/v1|\x00GITCRYPT|EJ\[1:|vault:v[0-9]+:|U2FsdGVkX1|\{cipher\})",
@@ -45,15 +52,19 @@ _WHOLE: Final = {
     _TEMPLATES: (r"<%=.+%>",),
     _REFERENCES: (r"(?:op|(?:secret)?ref\+[a-z0-9]+)://.+", r"vault:[^\s#]+#\S+"),
     _ENCRYPTED: (
+        # Match a value that Jasypt has encrypted.
         r"ENC\([A-Za-z0-9+/=]{16,}\)",
+        # Match a value that kubeseal has encrypted.
         r"Ag[A-D][A-Za-z0-9+/]{680,}=*",
-    ),  # Jasypt, kubeseal
+    ),
 }
 _PATTERNS: Final = {
     what: re.compile("|".join([*_ANYWHERE[what], rf"\A(?:{'|'.join(_WHOLE[what])})\Z"]))
     for what in _ANYWHERE
 }
-_EXAMINED: Final = 8192  # characters: more than a password has, less than a picture
+# Only this many leading characters are searched for placeholders. That covers a whole password,
+# and avoids scanning all of a large value such as an image.
+_EXAMINED: Final = 8192
 
 
 def is_encrypted_text(text: str) -> bool:
@@ -62,6 +73,9 @@ def is_encrypted_text(text: str) -> bool:
 
 
 def describe_placeholder(text: str) -> str | None:
-    """Say what stands in `text` instead of a value, in words that do not quote it."""
+    """Describe the kind of placeholder that `text` contains, or return None if it has none.
+
+    The description does not quote `text`, because the text may be a password.
+    """
     start = text[:_EXAMINED].strip()
     return next((what for what, pattern in _PATTERNS.items() if pattern.search(start)), None)

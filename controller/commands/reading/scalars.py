@@ -1,6 +1,7 @@
-"""What kubectl makes of a value without quotes.
+"""Converts unquoted YAML scalars to Python values by the same rules as kubectl.
 
-PyYAML's own rules differ: for kubectl `n` is false, `1e3` a number, and a date or `12:30` is text.
+PyYAML's own rules differ. For kubectl, `n` is false, `1e3` is a number, and a date or `12:30` is a
+string.
 """
 
 import math
@@ -27,7 +28,7 @@ _FLOAT: Final = re.compile(r"[-+]?([0-9]+(\.[0-9]*)?|\.[0-9]+)([eE][-+]?[0-9]+)?
 
 
 def resolve_plain(text: str) -> object:
-    """Return None, a boolean, a number, or the text itself."""
+    """Convert an unquoted YAML scalar to None, a boolean or a number, or else return the text."""
     if text in _WORDS:
         return _WORDS[text]
     if text[0] not in "+-.0123456789":

@@ -1,4 +1,4 @@
-"""The `${VARIABLE}` expressions that Flux substitutes after it has built the manifests."""
+"""Finds the `${VARIABLE}` expressions that Flux substitutes after it builds the manifests."""
 
 import re
 from collections.abc import Iterator
@@ -11,20 +11,27 @@ _SUBSTITUTE: Final = "kustomize.toolkit.fluxcd.io/substitute"
 
 
 def variables_in(text: object) -> list[str]:
-    """Return the variables of a text as `${NAME}`, without their defaults."""
+    """Return the distinct variables in `text`, each as `${NAME}` without its default value."""
     names = _VARIABLE.findall(text) if isinstance(text, str) and "${" in text else ()
     return [f"${{{name}}}" for name in dict.fromkeys(names)]
 
 
 def is_substituted(body: dict[str, Any]) -> bool:
-    """Return False for an object that tells Flux to leave its variables as they are."""
+    """Return whether Flux may substitute variables in this manifest.
+
+    A manifest opts out with the label or annotation `kustomize.toolkit.fluxcd.io/substitute:
+    disabled`.
+    """
     metadata = mapping_in(body, "metadata")
     parts = (mapping_in(metadata, name) for name in ("labels", "annotations"))
     return all(part.get(_SUBSTITUTE) != "disabled" for part in parts)
 
 
 def find_variables(value: object, path: str) -> Iterator[tuple[str, list[str]]]:
-    """Yield the path of each field below `value` that has variables, and those variables."""
+    """Yield the path and the variables of each field in `value` that contains `${...}`.
+
+    `path` is the path of `value` itself, such as `spec`.
+    """
     if isinstance(value, dict):
         for key, each in value.items():
             if names := variables_in(key):
@@ -39,7 +46,7 @@ def find_variables(value: object, path: str) -> Iterator[tuple[str, list[str]]]:
 
 
 def may_become(template: str, text: object) -> bool:
-    """Return whether some values of the variables turn `template` into `text`, in any case."""
+    """Return whether substituting the variables in `template` can produce `text`, ignoring case."""
     if not isinstance(text, str):
         return False
     first, *others = _VARIABLE.split(template.lower())[::2]
