@@ -1,4 +1,4 @@
-"""The command: its report and exit code."""
+"""Runs the checks of `validate`, prints the report and chooses the exit code."""
 
 import argparse
 import sys
@@ -23,7 +23,7 @@ _HOME = "lldap_virtual_group_namespace"
 
 
 def main(arguments: argparse.Namespace, servers: Servers) -> int:
-    """Run the command on the standard streams."""
+    """Run `validate` with the process's standard input and output, and return the exit code."""
     return run_validate(arguments, servers.environ, sys.stdin.buffer, say)
 
 
@@ -33,7 +33,11 @@ def run_validate(
     stdin: BinaryIO,
     say: Callable[[str], None],
 ) -> int:
-    """Run the command and return its exit code. Raises ConfigError."""
+    """Check the manifests, print the report with `say`, and return the exit code.
+
+    The exit code is 1 if a manifest has a mistake, and 0 otherwise. Raises ConfigError if the
+    arguments or settings are invalid.
+    """
     is_given = arguments.lldap_virtual_group_namespace or environ.get(_HOME.upper())
     home = load_some([_HOME], environ, vars(arguments), {})[_HOME] if is_given else None
     findings = Findings()
@@ -42,7 +46,9 @@ def run_validate(
     for each in check_objects(loaded, findings):
         instances[instance_of(each.resource.raw)].append(each)
         if each.unknown.get(f"metadata.labels.{INSTANCE_LABEL}"):
-            unread.append(each.file)  # The object may belong to any instance.
+            # The instance label contains a variable, so this object may belong to any instance.
+            # Treat its file as unread, so that references to the object are not called mistakes.
+            unread.append(each.file)
     for objects in instances.values():
         References(
             objects, findings, home=home, allow_external=arguments.allow_external, unread=unread

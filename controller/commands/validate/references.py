@@ -1,4 +1,8 @@
-"""Checks what the objects of one instance say about each other, by the operator's own rules."""
+"""Checks the references and conflicts between the manifests of one operator instance.
+
+The checks call the same functions as the operator, for example to compare names or to decide which
+namespaces may join a group.
+"""
 
 import contextlib
 import itertools
@@ -43,7 +47,9 @@ from lldap.names import (
 )
 from lldap.values import parse
 
-MAX_NESTED_GROUPS: Final = 1000  # every group walks through all that lie below it
+# The nesting check traverses all included groups once for every group, which takes quadratic time.
+# It stops if a group includes more than this many groups that themselves include other groups.
+MAX_NESTED_GROUPS: Final = 1000
 
 _NAMED_BY: Final = {
     LLDAP_USER: "username",
@@ -55,10 +61,13 @@ _AVATAR: Final = AttributeSchema("avatar", AttributeType.JPEG_PHOTO)
 
 
 class References:
-    """The checks of one instance's objects.
+    """Checks the objects of one operator instance for conflicts and for broken references.
 
-    `home` is the namespace of the built-in groups, if it is known. With `allow_external`, a name
-    that no object declares is no mistake. Nor is it if a file in `unread` may declare it.
+    `home` is the namespace of the LldapGroups that represent lldap's built-in groups, or None if it
+    is not known. `unread` lists the files that may define further objects.
+
+    A reference to a user, group or attribute that no manifest defines is normally a mistake. It is
+    accepted if `allow_external` is true, and is reported as not checked if `unread` is not empty.
     """
 
     def __init__(
@@ -92,14 +101,15 @@ class References:
         self._assumed = {id(each.resource) for each in objects if each.is_namespace_assumed}
         self._shapes = {attribute_index_key(Target.USER, _AVATAR.name): _AVATAR}
         for lldap_name, each in self._claims[LLDAP_ATTRIBUTE_SCHEMA].items():
-            with contextlib.suppress(InvalidSpec):  # It is reported as that.
+            # Skip an LldapAttributeSchema with an invalid spec, which `check_objects` reports.
+            with contextlib.suppress(InvalidSpec):
                 if each.knows("spec"):
                     self._shapes[lldap_name] = shape_of(
                         AttributeSchemaSpec.parse(each.resource.raw)
                     )
 
     def check(self) -> None:
-        """Report all mistakes and warnings."""
+        """Run all checks between the objects, and add the results to the findings."""
         self._check_addresses()
         self._check_generated_secrets()
         self._check_unix_ids(LLDAP_USER)
@@ -116,7 +126,7 @@ class References:
         self._check_nesting()
         self._check_schemas()
 
-    # --- two of one name -------------------------------------------------------------------
+    # --- Duplicate names, addresses, IDs and Secrets ---------------------------------------
 
     def _index_lldap_names(self, kind: Kind) -> dict[str, FileObject]:
         claims: dict[str, FileObject] = {}
@@ -181,7 +191,7 @@ class References:
                 else:
                     self._findings.depends_on_namespace(user, path)
 
-    # --- names that nothing declares ---------------------------------------------------------
+    # --- References to names that no manifest defines ----------------------------------------
 
     def _find(
         self, kind: Kind, lldap_name: str, at: FileObject, path: str, name: str
@@ -205,7 +215,11 @@ class References:
         return None
 
     def _find_possible_source(self, kind: Kind, name: str) -> str | None:
-        """Return a file that may declare the name once a tool has filled it in or built it."""
+        """Return a file that may define an object with this name in lldap, or None.
+
+        Such a file either has an object whose name Flux or Kustomize may still change, or could not
+        be read.
+        """
         field = _NAMED_BY[kind]
         for each in self._unnamed[kind]:
             if not each.knows("spec") or may_become(str(each.resource.spec.get(field)), name):
@@ -213,7 +227,11 @@ class References:
         return next(iter(self._unread), None)
 
     def _spellings(self, kind: Kind, missing: str) -> Iterator[tuple[str, str]]:
-        """What people may write, and what they should: metadata.name is a common mistake."""
+        """Yield the candidates for a spelling suggestion, as (text to compare, name to suggest).
+
+        Each object's metadata.name is compared too, because users often write it by mistake where
+        the name in lldap is required.
+        """
         for lldap_name, each in self._claims[kind].items():
             if kind is not LLDAP_ATTRIBUTE_SCHEMA or lldap_name.startswith(
                 missing.partition("/")[0]
@@ -224,7 +242,12 @@ class References:
             yield from ((name, name) for name in BUILT_IN_GROUPS)
 
     def _find_group(self, at: FileObject, path: str, name: str) -> Resource | None:
-        """Return the group of that name, if it is known which namespaces it allows."""
+        """Return the LldapGroup with the displayName `name`, to check which namespaces it allows.
+
+        For a built-in group without a manifest, return a stand-in for the LldapGroup that the
+        operator creates. Return None if the group is not found, or if its namespace or its
+        `spec.allowedNamespaces` is not known.
+        """
         key = group_key(name)
         is_bare = key in BUILT_IN_GROUPS and key not in self._groups and not self._allow_external
         if is_bare and not self._find_possible_source(LLDAP_GROUP, name):
@@ -242,7 +265,7 @@ class References:
         found = self._find(LLDAP_GROUP, key, at, path, name)
         return found.resource if found and _knows_namespaces(found) else None
 
-    # --- groups ------------------------------------------------------------------------------
+    # --- Checks of groups and memberships ----------------------------------------------------
 
     def _check_joining(self, at: FileObject, path: str, name: str) -> None:
         if (group := self._find_group(at, path, name)) and at.knows("metadata.namespace"):
@@ -343,7 +366,7 @@ class References:
                 self._findings.mistake(group, path, why)
                 return
 
-    # --- attributes --------------------------------------------------------------------------
+    # --- Checks of custom attributes ---------------------------------------------------------
 
     def _check_attributes(self, at: FileObject, target: Target) -> None:
         for path, entry in _entries(at, "attributes", dict):
@@ -368,7 +391,7 @@ class References:
 
 
 def _entries(found: FileObject, field: str, entry_type: type) -> Iterator[tuple[str, Any]]:
-    """Yield path and value of those entries of a list in the spec that have the right type."""
+    """Yield the path and value of each entry in the list `spec.<field>` that is an `entry_type`."""
     entries = found.resource.spec.get(field)
     for index, entry in enumerate(entries if isinstance(entries, list) else ()):
         if isinstance(entry, entry_type):
@@ -376,7 +399,7 @@ def _entries(found: FileObject, field: str, entry_type: type) -> Iterator[tuple[
 
 
 def _has_unknown(found: FileObject, path: str) -> bool:
-    """Return whether a field, or anything below it, is filled in or changed later."""
+    """Return whether Flux or Kustomize may change the field at `path` or any field inside it."""
     return not found.knows(path) or any(each.startswith(path) for each in found.unknown)
 
 
@@ -389,7 +412,11 @@ def _knows_namespaces(group: FileObject) -> bool:
 
 
 def _clash(first: FileObject, second: FileObject, *paths: str) -> bool:
-    """Return whether two objects certainly have these fields, and get to the same cluster."""
+    """Return whether equal values at `paths` are a real conflict between two objects.
+
+    The caller compares the values. This function checks that the objects are distinct, that they
+    are applied to the same cluster, and that Flux or Kustomize cannot still change the fields.
+    """
     is_known = first is not second and first.knows(*paths) and second.knows(*paths)
     return is_known and first.is_applied_with(second)
 
