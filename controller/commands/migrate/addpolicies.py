@@ -1,4 +1,4 @@
-"""`adopt --add-policies` writes the deletionPolicy into the files that lack one."""
+"""Implements `adopt --add-policies`, which adds `spec.deletionPolicy` to existing manifests."""
 
 from controller.api import LLDAP_GROUP, LLDAP_USER, PasswordPolicy
 from controller.commands.reading.variables import variables_in
@@ -15,7 +15,10 @@ from lldap import Directory
 
 
 def add_policies(folder: Folder, directory: Directory, config: Config, report: Report) -> None:
-    """Give each user and group the policy that `adopt` or `create` would have written."""
+    """Add a deletionPolicy to each LldapUser and LldapGroup manifest in `folder` that has none.
+
+    Each manifest gets the policy that `adopt` or `create` would have written for it.
+    """
     existing, changes = folder.existing, {}
     existing.match(directory)
     entries: list[Entry] = [*directory.users, *directory.groups]
@@ -25,7 +28,8 @@ def add_policies(folder: Folder, directory: Directory, config: Config, report: R
         spec, entry = written.body["spec"], found.get(written)
         is_user = written.body["kind"] == LLDAP_USER.kind
         name = spec.get("username" if is_user else "displayName")
-        # An object without that name is a patch. A built-in group can have no policy.
+        # A manifest without a username or displayName is a Kustomize patch, so skip it. Also
+        # skip lldap's built-in groups, whose LldapGroups must not set a deletionPolicy.
         if spec.get(policies.POLICY) or not name or (not is_user and is_built_in(str(name))):
             continue
         if entry is None and variables_in(name):
@@ -53,9 +57,12 @@ def _choose(written: ExistingManifest, entry: Entry | None, privileged: set[str]
     )
     if written.body["kind"] == LLDAP_GROUP.kind:
         return policies.DELETE if is_created else policies.RETAIN_GROUP
-    if is_created and password != PasswordPolicy.MANAGE:  # Manage may be an application's.
+    # An account with passwordPolicy Manage may belong to an application, so it goes on to the
+    # check for privileges below even if the operator created it.
+    if is_created and password != PasswordPolicy.MANAGE:
         return policies.DELETE
-    # A disabled account has its groups only in the file.
+    # Check `spec.groups` as well as lldap for membership in a built-in group, because a disabled
+    # account has been removed from its groups in lldap.
     names_built_in = any(map(is_built_in, names_in(spec, "groups")))
     is_member = names_built_in or (entry and entry.id in privileged)
     return policies.RETAIN_PRIVILEGED if is_member else policies.DELETE

@@ -1,4 +1,7 @@
-"""`lldap-operator import-bootstrap`: what a folder of bootstrap.sh asks for, in lldap's terms."""
+"""Converts the JSON files of lldap's bootstrap.sh into users, groups and attribute schemas.
+
+`lldap-operator import-bootstrap` generates its manifests from the result.
+"""
 
 import base64
 import re
@@ -58,7 +61,8 @@ STANDARD: Final = {
         "weserv_avatar",
     ),
 }
-# Fields by their spelling, and lldap's own words for them.
+# These tables map a normalized field name (see `spelling`) to the name that bootstrap.sh reads.
+# `_SPELLINGS` also accepts the names that lldap itself uses, such as `mail` for `email`.
 _OF_SCHEMAS: Final = {spelling(name): name for name in ("name", "attributeType", *_FLAGS)}
 _SPELLINGS: Final = {
     Target.GROUP: {"name": "name", "displayname": "name"},
@@ -79,12 +83,18 @@ _YES_OR_NO: Final = {
 
 
 def _flag(value: object) -> bool | None:
-    """Read yes or no as people and spreadsheets write it; return None for anything else."""
+    """Parse a boolean such as `true`, `yes`, `1` or `0.0`, or return None if it is unrecognized.
+
+    A missing or empty value counts as false.
+    """
     return _YES_OR_NO.get(_whole_number(str(value)) or str(value).strip().lower())
 
 
 def _whole_number(text: str) -> str | None:
-    """Return the digits of `1000.0` or `1e3`, or None if lldap has no such whole number."""
+    """Convert a whole number such as `1000.0` or `1e3` to plain digits, here `1000`.
+
+    Return None if `text` is not a whole number or its magnitude exceeds 2**63.
+    """
     if not _NUMBER.fullmatch(text):
         return None
     number = Decimal(text)
@@ -94,7 +104,11 @@ def _whole_number(text: str) -> str | None:
 def read_content(
     folder: BootstrapFolder, own_user: str, report: Report, *, passwords: bool
 ) -> Content:
-    """Read all that the folder declares, and the passwords only if `passwords` is set."""
+    """Read the users, groups and attribute schemas from a bootstrap.sh folder.
+
+    Passwords are read only if `passwords` is true. `own_user` is the operator's own account, which
+    is left out.
+    """
     schema = Schema(
         user={_AVATAR.name: _AVATAR, **_schemas(folder.records(USER_SCHEMAS))},
         group=_schemas(folder.records(GROUP_SCHEMAS)),
@@ -111,7 +125,10 @@ def _named(
     spellings: Mapping[str, str],
     declared: Container[str] = (),
 ) -> Iterator[tuple[str, Record]]:
-    """Yield each record that has a name in `field`, together with that name."""
+    """Yield each record's name, taken from `field`, and the record with normalized field names.
+
+    A record without a usable name is reported and skipped.
+    """
     for each in records:
         record = each.with_names(spellings, declared)
         name = record.required_text(field)
@@ -119,11 +136,14 @@ def _named(
             yield name, replace(record, label=f"{kind} {quoted(name)}")
 
 
-# --- attributes ---------------------------------------------------------------------------------
+# --- Attribute schemas --------------------------------------------------------------------------
 
 
 def _schemas(records: Iterator[Record]) -> dict[str, AttributeSchema]:
-    """Return the attributes by their names in lldap. Of two with one name, the first counts."""
+    """Return the attribute schemas, keyed by their names in lldap.
+
+    If two records define the same attribute, the first definition is used.
+    """
     found: dict[str, AttributeSchema] = {}
     for name, record in _named(records, "name", "attribute", _OF_SCHEMAS):
         attribute = _schema(attribute_key(name), record)
@@ -148,11 +168,11 @@ def _schema(name: str, record: Record) -> AttributeSchema | None:
     return AttributeSchema(name, attribute_type, **flags)
 
 
-# --- groups and users ---------------------------------------------------------------------------
+# --- Groups and users ---------------------------------------------------------------------------
 
 
 def _repeats(later: Record, earlier: Record, name_field: str) -> bool:
-    """Return whether nothing is lost if only the later record counts."""
+    """Return whether `later` repeats all values of `earlier`, so that `earlier` can be dropped."""
     for name, value in earlier.fields.items():
         again = later.fields.get(name)
         if name == "groups" and isinstance(value, list) and isinstance(again, list):
@@ -164,7 +184,7 @@ def _repeats(later: Record, earlier: Record, name_field: str) -> bool:
 
 
 class _Reading:
-    """Reads the groups and users of a folder once."""
+    """Collects the groups, users and passwords of a bootstrap.sh folder. Use each instance once."""
 
     def __init__(
         self, folder: BootstrapFolder, schema: Schema, report: Report, *, passwords: bool
@@ -192,7 +212,10 @@ class _Reading:
     def _last(
         self, part: str, target: Target, field: str, key: Callable[[str], str]
     ) -> Iterator[tuple[str, Record]]:
-        """Yield the records with their names. Of two with one name, the later counts."""
+        """Yield the name and the record of each user or group in the subfolder `part`.
+
+        If several records have the same name, only the last is used, and the duplicate is reported.
+        """
         found: dict[str, tuple[str, Record]] = {}
         records, declared = self._folder.records(part), self._schema.of(target)
         kind = target.name.lower()
@@ -251,7 +274,10 @@ class _Reading:
                 record.left_out("one of them is no name", "groups")
 
     def _group(self, name: str) -> str:
-        """Return the key of a group that a user names, and note it if no file declares it."""
+        """Return the normalized name of a group that appears in a user's `groups`.
+
+        If no group file defines the group, register it as undeclared and print a note.
+        """
         key = group_key(name)
         if key not in self._groups:
             self._groups[key] = Group(0, name, "", "")
@@ -262,10 +288,10 @@ class _Reading:
             )
         return key
 
-    # --- values ------------------------------------------------------------------------------
+    # --- Custom attribute values -------------------------------------------------------------
 
     def _attributes(self, target: Target, record: Record) -> Attributes:
-        """Return the values by attribute. An invalid value is reported and left out."""
+        """Return a record's custom attribute values by name. Report and skip invalid values."""
         found: dict[str, tuple[str, ...]] = {}
         for name, value in record.fields.items():
             if name in STANDARD[target] or value is None:
@@ -283,7 +309,10 @@ class _Reading:
         return found
 
     def _texts(self, name: str, schema: AttributeSchema | None, value: object) -> tuple[str, ...]:
-        """Return the values as bootstrap.sh sends them. Raises InvalidValue."""
+        """Convert an attribute's JSON value to the strings that bootstrap.sh would send to lldap.
+
+        Raises InvalidValue if a value is unusable or does not fit the attribute's schema.
+        """
         is_integer = schema is not None and schema.attribute_type is AttributeType.INTEGER
         values = value if isinstance(value, list) else [value]
         texts = tuple(self._text(name, each, is_integer=is_integer) for each in values)
@@ -307,7 +336,7 @@ class _Reading:
             raise InvalidValue(name, f"is unclear: {why}")
         return str(value)
 
-    # --- files -------------------------------------------------------------------------------
+    # --- Passwords and avatars ---------------------------------------------------------------
 
     def _read_password(self, user: str, record: Record) -> None:
         given = [name for name in ("password_file", "password") if record.fields.get(name)]
@@ -343,7 +372,10 @@ class _Reading:
 
 
 def _password(folder: BootstrapFolder, field: str, given: object) -> bytes:
-    """Return the password in a field, or in the file that it names. Raises NoFile."""
+    """Return the password from a user's `password` field, or from the file in `password_file`.
+
+    Raises NoFile if the password cannot be read or is not usable.
+    """
     if not isinstance(given, str):
         raise NoFile("it is no text")
     if why := why_unclear(given):

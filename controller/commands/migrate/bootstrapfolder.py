@@ -1,4 +1,4 @@
-"""The folder of lldap's bootstrap.sh: its files, and the objects in them."""
+"""Finds and reads the JSON files in a configuration folder of lldap's bootstrap.sh script."""
 
 import os
 import re
@@ -21,14 +21,17 @@ GROUP_SCHEMAS: Final = "group-schemas"
 USER_SCHEMAS: Final = "user-schemas"
 GROUP_CONFIGS: Final = "group-configs"
 USER_CONFIGS: Final = "user-configs"
-PARTS: Final = {  # and the variables by which bootstrap.sh gives them other names
+# This maps each subfolder's default name to the environment variable that overrides its path in
+# bootstrap.sh.
+PARTS: Final = {
     GROUP_SCHEMAS: "GROUP_SCHEMAS_DIR",
     USER_SCHEMAS: "USER_SCHEMAS_DIR",
     GROUP_CONFIGS: "GROUP_CONFIGS_DIR",
     USER_CONFIGS: "USER_CONFIGS_DIR",
 }
 
-LARGEST_FILE: Final = 200_000_000  # bytes; 20,000 users have 5,000,000
+# This is the size limit of a JSON file, in bytes. A file with 20,000 users has about 5 MB.
+LARGEST_FILE: Final = 200_000_000
 
 _OUTSIDE: Final = f"it is none of the folders {', '.join(PARTS)}"
 _IN_CONTAINER: Final = PurePosixPath("/bootstrap")
@@ -36,18 +39,22 @@ _CHANGED_NUMBER: Final = re.compile(r"-?\d+(\.0+|(\.\d+)?[eE][+-]?\d+)")
 
 
 class FolderError(Exception):
-    """The folder cannot be read, or is not a folder of bootstrap.sh."""
+    """The folder cannot be read, or does not have the subfolders that bootstrap.sh expects."""
 
 
-class NoFile(Exception):  # noqa: N818 - it says what a path leads to
-    """There is no file to read. The message says what to do, and quotes no content."""
+class NoFile(Exception):  # noqa: N818 - the name reads well without an Error suffix
+    """A user's password or avatar is missing, unreadable or unusable.
+
+    The message explains the problem without quoting the content, which may be a password.
+    """
 
 
 @dataclass(frozen=True, slots=True)
 class Record:
-    """One object of a file. Its fields may hold a password, so its repr leaves them out.
+    """One JSON object from a bootstrap.sh file, which describes a user, group or attribute.
 
-    `where` tells people which it is, `words` what.
+    `where` (the file and line) and `label` (such as `user "zoe"`) identify the record in messages.
+    The repr omits `fields`, because they may contain a password.
     """
 
     where: str
@@ -59,7 +66,11 @@ class Record:
         return f"<Record {self.where}>"
 
     def text(self, name: str) -> str | None:
-        """Return a text without spaces around it, or None. Report a value of another type."""
+        """Return the string in the field `name`, stripped and with its Unicode normalized.
+
+        Return None if the field is missing. Also return None, and report the problem, if the value
+        is not a string or looks like a placeholder or a number that a spreadsheet has altered.
+        """
         value = self.fields.get(name)
         if value is None:
             return None
@@ -77,7 +88,10 @@ class Record:
         return plain
 
     def required_text(self, name: str) -> str | None:
-        """Return a text as `text` does, and leave the whole object out if it is missing."""
+        """Return the string in a mandatory field, normalized in the same way as by `Record.text`.
+
+        If the field is missing or unusable, report the whole record as left out and return None.
+        """
         text = self.text(name)
         if text is None:
             for other, value in self.fields.items():
@@ -87,15 +101,19 @@ class Record:
         return text
 
     def left_out(self, why: str, part: str = "") -> None:
-        """Report what has to be corrected in this object, or in a part of it."""
+        """Report that this record, or its field `part`, is not imported, and say why."""
         what = f"{part} of {self.label}" if part else self.label
         self.report.left_out(what, f"{why}; see {self.where}")
 
     def with_names(self, names: Mapping[str, str], declared: Container[str] = ()) -> "Record":
-        """Return the record with its fields renamed to `names`, or else as lldap spells them.
+        """Return a copy of the record with normalized field names, such as `email` for `Mail`.
 
-        `names` has them by `spelling`. What is `declared` is an attribute's own name. If one is
-        there in two spellings, that of `names` counts, which bootstrap.sh reads, or the first.
+        `names` maps the result of `spelling` to the field name that bootstrap.sh reads. A field
+        that is not in `names`, or that is a custom attribute listed in `declared`, is spelled as
+        lldap spells attribute names.
+
+        If a field appears in two spellings, the spelling that bootstrap.sh reads takes precedence.
+        If neither is that spelling, the first takes precedence.
         """
         fields: dict[str, object] = {}
         right = names.values()
@@ -112,16 +130,21 @@ class Record:
 
 
 def mended(text: str, *, wide: bool = False) -> str:
-    """Strip spaces and normalize Unicode, whatever program wrote the text.
+    """Remove NUL characters and surrounding whitespace from `text`, and normalize its Unicode.
 
-    `wide`: letters as they are typed where Chinese is become narrow.
+    If `wide` is true, also convert full-width characters, which East Asian input methods produce,
+    to their ordinary forms.
     """
-    plain = text.replace("\0", "").strip()  # fixed-width exports end texts with NULs
+    # Exports with fixed-width columns pad their strings with NUL characters.
+    plain = text.replace("\0", "").strip()
     return unicodedata.normalize("NFKC" if wide else "NFC", plain)
 
 
 def why_unclear(value: str) -> str | None:
-    """Say why a text or number may not be the value that is meant, and what to do."""
+    """Return a message if `value` is probably not the intended value, or else None.
+
+    This detects placeholders, encrypted text, and numbers that a spreadsheet may have reformatted.
+    """
     if isinstance(value, Number) and _CHANGED_NUMBER.fullmatch(value):
         return "a spreadsheet may have changed this number, so write it in double quotes"
     if what := describe_placeholder(value):
@@ -130,17 +153,18 @@ def why_unclear(value: str) -> str | None:
 
 
 def spelling(word: str) -> str:
-    """Return a word in lower case, without underscores and spaces.
+    """Return a field name in lower case and without underscores or spaces, for loose comparison.
 
-    No attribute has underscores or blanks in its name.
+    This loses no information, because a valid attribute name contains neither character.
     """
     return re.sub("[_ ]", "", word).lower()
 
 
 class BootstrapFolder:
-    """Reads the `*.json` of the four folders below a path, in the order in which bash names them.
+    """Reads the `*.json` files in the four subfolders that lldap's bootstrap.sh uses.
 
-    A file that cannot be read, and what is no object, is reported and left out.
+    The subfolders hold users, groups, user schemas and group schemas. Files are read in the order
+    of their names. Unreadable files and JSON values that are not objects are reported and skipped.
     """
 
     def __init__(
@@ -150,9 +174,14 @@ class BootstrapFolder:
         report: Report,
         required: Container[str] = (),
     ) -> None:
-        """`folders` maps usual names to other ones. Raises FolderError.
+        """Locate the four subfolders of the bootstrap.sh folder at `path`.
 
-        An absent folder is passed over, as bootstrap.sh does, unless its part is `required`.
+        `folders` maps a default subfolder name, such as `user-configs`, to a path to use instead.
+        If that path does not exist, the subfolder is skipped, as in bootstrap.sh, unless its
+        default name is in `required`.
+
+        Raises FolderError if a required subfolder is missing, if no subfolder exists at all, or if
+        access is denied.
         """
         self._required = required
         self._path = path
@@ -174,7 +203,11 @@ class BootstrapFolder:
             )
 
     def records(self, part: str) -> Iterator[Record]:
-        """Yield the objects of one folder's files, whether they are in lists or not."""
+        """Yield a record for each JSON object in the subfolder `part`, such as `user-configs`.
+
+        Top-level JSON arrays are flattened. If the subfolder has no JSON file with content, the
+        JSON files embedded in its ConfigMap manifests are read instead.
+        """
         folder = self._folders[part]
         files = [path for path in _entries(folder) if _is_visible_file(path)]
         sources = dict(self._json_files(part, files)) or dict(self._config_maps(part, files))
@@ -188,7 +221,11 @@ class BootstrapFolder:
                     record.left_out("it is not an object: write it in { }")
 
     def _belongs(self, record: Record, part: str) -> bool:
-        """Return whether an entry is of its folder's kind, and report it if nothing reads it."""
+        """Return whether a record has the kind (user, group or attribute) that `part` should hold.
+
+        A misplaced record is reported, unless the subfolder for its kind is this same directory. In
+        that case the record is read together with the other records of its kind.
+        """
         kind, parts = _kind_of(record.fields, part)
         if part in parts:
             return True
@@ -197,7 +234,11 @@ class BootstrapFolder:
         return False
 
     def report_unread(self) -> None:
-        """Name all that was not read; call it last. Raises FolderError."""
+        """Report the files and subfolders that the import did not read.
+
+        Call this after all records, passwords and avatars have been read. Raises FolderError if a
+        folder cannot be listed.
+        """
         parts = {folder.resolve() for folder in self._folders.values()}
         used = {each for path in self._used | parts for each in (path, *path.parents)}
         for folder in dict.fromkeys((self._path, *self._folders.values())):
@@ -212,7 +253,11 @@ class BootstrapFolder:
             self._report.left_out(f"folder {quoted(str(self._path))}", why)
 
     def read_named(self, name: str, limit: int) -> bytes:
-        """Read at most `limit` + 1 bytes of the file that a user names. Raises NoFile."""
+        """Read at most `limit` + 1 bytes of the file that `password_file` or `avatar_file` names.
+
+        The path may be valid only in lldap's container, so matching paths inside the bootstrap.sh
+        folder are tried too. Raises NoFile if no file is found or the file cannot be read.
+        """
         exact = list(self._candidates(name))
         for path in (*exact, *self._endings(name)):
             try:
@@ -227,7 +272,11 @@ class BootstrapFolder:
         raise NoFile(f"the file that it names is not here: {self._where_to_put()}")
 
     def _stand_in(self, path: Path, name: str) -> None:
-        """Let a file stand for one path only, or two people would get one password."""
+        """Record that the local file `path` is read in place of the missing file `name`.
+
+        Raises NoFile if `path` already replaces a different file. Otherwise two users with the
+        password files `/a/password` and `/b/password` could get the same password.
+        """
         shown = quoted(str(path))
         if self._stand_ins.setdefault(path, name) != name:
             raise NoFile(f"{shown} already stands for another path: {self._where_to_put()}")
@@ -240,14 +289,16 @@ class BootstrapFolder:
         )
 
     def _folder(self, part: str, given: str | None) -> Path:
-        if not given:  # bootstrap.sh takes an empty variable for an unset one.
+        # Treat an empty environment variable as unset, as bootstrap.sh does.
+        if not given:
             return self._path / part
         folder = next(filter(is_dir, self._candidates(given)), None)
         if folder is not None:
             return folder
         if part in self._required:
             raise FolderError(f"{given}: there is no such folder. Correct --{part}")
-        # The variable has the path in a container, which may have had the folder anywhere.
+        # The environment variable may hold a path that is valid only inside lldap's container.
+        # Look for a local subfolder that matches the end of that path.
         if folder := next(filter(is_dir, self._endings(given)), None):
             self._report.note(
                 f"{PARTS[part]} names {quoted(given)}, which is not here: "
@@ -264,13 +315,22 @@ class BootstrapFolder:
         return Path(os.devnull)
 
     def _endings(self, name: str) -> Iterator[Path]:
-        """Yield the ends of an absolute path below this folder, the longest first."""
+        """Yield each suffix of the absolute path `name`, joined to the bootstrap.sh folder.
+
+        For `/run/secrets/zoe`, the suffixes are `run/secrets/zoe`, `secrets/zoe` and `zoe`, in this
+        order.
+        """
         path = PurePosixPath(name)
         if path.is_absolute() and ".." not in path.parts:
             yield from (self._path.joinpath(*path.parts[n:]) for n in range(1, len(path.parts)))
 
     def _candidates(self, name: str) -> Iterator[Path]:
-        """Yield where a path may lead: bootstrap.sh runs in a container, in /bootstrap."""
+        """Yield the local paths to which a path in the bootstrap.sh configuration may refer.
+
+        The path is first tried as written. bootstrap.sh normally runs in a container with its
+        folder at /bootstrap, so relative paths and paths below /bootstrap are also tried in the
+        local folder.
+        """
         path = PurePosixPath(name)
         yield Path(path)
         if not path.is_absolute():
@@ -293,7 +353,11 @@ class BootstrapFolder:
                 self._report.left_out(name, f"it cannot be read ({error.strerror})")
 
     def _config_maps(self, part: str, files: list[Path]) -> Iterator[tuple[str, bytes]]:
-        """Yield the JSON files of ConfigMaps. Next to real files they could be an old copy."""
+        """Yield the location and content of each JSON file embedded in a ConfigMap manifest.
+
+        `records` uses these only if the subfolder has no JSON files, because a ConfigMap next to
+        the JSON files could be an outdated copy of them.
+        """
         for file in (each for each in files if each.suffix.lower() in {".yaml", ".yml"}):
             name = quoted(f"{part}/{file.name}")
             try:
@@ -316,12 +380,17 @@ class BootstrapFolder:
 
 
 def _kind_of(fields: Mapping[str, object], part: str) -> tuple[str, tuple[str, ...]]:
-    """Tell by its fields what an entry describes, and name the folders for such entries."""
+    """Guess from a record's field names whether it describes a user, a group or an attribute.
+
+    Return the kind as words for a message, and the subfolders in which that kind belongs. If the
+    kind is unclear, return an empty string and the record's current subfolder, `part`.
+    """
     names = set(map(spelling, fields))
     has_id = not names.isdisjoint({"id", "userid"})
     if "attributetype" in names and not has_id:
         return "an attribute", (USER_SCHEMAS, GROUP_SCHEMAS)
-    # A group may have attributes of any name, but only a user has no name of its own.
+    # A group can have a custom attribute such as `email`, so one such field does not mean that
+    # this is a user. The record must also lack `name`, or have an ID and a second user field.
     of_users = names & {"id", "userid", "email", "mail", "password", "passwordfile", "groups"}
     if (of_users and "name" not in names) or (has_id and len(of_users) > 1):
         return "a user", (USER_CONFIGS,)
@@ -338,7 +407,10 @@ def _entries(folder: Path) -> list[Path]:
 
 
 def _is_visible_file(path: Path) -> bool:
-    """Return whether to read a path. A broken link is read, so that it gets reported."""
+    """Return whether `path` is a regular file whose name does not begin with a dot.
+
+    A broken symbolic link counts too, so that the attempt to read it reports an error.
+    """
     try:
         return not path.name.startswith(".") and (not exists(path) or path.is_file())
     except OSError as error:
@@ -354,7 +426,10 @@ def _why_unread(path: Path) -> str:
 
 
 def _mounted_json(file: Path) -> Iterator[tuple[int, str, str]]:
-    """Yield line, key and text of each `*.json` in a file's ConfigMaps. Raises UnreadableError."""
+    """Yield the line number, key and text of each `*.json` entry in the ConfigMaps of a file.
+
+    Raises UnreadableError if the file cannot be read or parsed.
+    """
     for document in read_documents(decode_text(read_bytes(file))):
         if document.error is not None:
             raise document.error

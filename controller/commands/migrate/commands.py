@@ -1,4 +1,4 @@
-"""The commands `adopt`, `export` and `import-bootstrap`: their streams and exit codes."""
+"""Runs `adopt`, `export` and `import-bootstrap`, and maps their errors to exit codes."""
 
 import argparse
 import sys
@@ -38,26 +38,34 @@ from controller.ownership.ownerattribute import Invitation
 from lldap import Forbidden, LldapError, LoginRefused, Unsupported
 
 ALL: Final = 0
-PARTLY: Final = 1  # something could not be carried over; the rest was
+# This exit code means that the command finished, but had to leave out some of the data.
+PARTLY: Final = 1
 MISTAKE: Final = 2
-FAILED: Final = 3  # lldap could not be read, or the files not written
+# This exit code means that a request to lldap failed or that the files could not be written.
+FAILED: Final = 3
 
 _USUAL_OPERATOR_NAMESPACE: Final = "lldap-operator"
 
 
 def main(arguments: argparse.Namespace, servers: Servers) -> int:
-    """Run one of the commands on the standard streams."""
+    """Run `adopt`, `export` or `import-bootstrap` with the process's stdout and stderr."""
     if arguments.command != "import-bootstrap":
         servers.use_operator()
-    if arguments.invite:  # Each message of `export` is a comment of YAML.
+    if arguments.invite:
+        # Print the message as a YAML comment, so that the output stays valid YAML even if stderr
+        # is mixed with the manifests on stdout.
         complain(f"# {servers.describe()}")
-    with suppress(AttributeError):  # Manifests are UTF-8, whatever the locale.
+    # Write the manifests as UTF-8, whatever the locale is.
+    with suppress(AttributeError):
         sys.stdout.reconfigure(encoding="utf-8")  # type: ignore[union-attr]
     return run_migration(arguments, servers, sys.stdout, sys.stderr)
 
 
 def run_migration(arguments: argparse.Namespace, servers: Servers, out: TextIO, err: TextIO) -> int:
-    """Run one of the commands and return its exit code."""
+    """Run `adopt`, `export` or `import-bootstrap`, and return the exit code.
+
+    Manifests go to `out` unless --output is given. Messages go to `err`.
+    """
     report = Report(err)
     try:
         if arguments.invited:
@@ -69,7 +77,8 @@ def run_migration(arguments: argparse.Namespace, servers: Servers, out: TextIO, 
     except (ConfigError, CredentialsError, FolderError) as error:
         report.say(str(error))
         return MISTAKE
-    except (LoginRefused, Forbidden, Unsupported) as error:  # it would be the same again
+    except (LoginRefused, Forbidden, Unsupported) as error:
+        # A retry would fail in the same way, so use the exit code for a configuration mistake.
         report.say(f"lldap: {error}")
         return MISTAKE
     except LldapError as error:
@@ -86,7 +95,8 @@ def _add_policies(arguments: argparse.Namespace, servers: Servers, report: Repor
     if not path or is_absent(path) or arguments.names or arguments.invite or arguments.namespace:
         why = "needs --output with your folder or file, and takes no NAME, -n or --invite."
         raise mistaken("--add-policies", why)
-    # Retain throughout would keep the leavers whom these files delete today.
+    # Without the guard against mass deletion, Retain is the only safe policy to write. But with
+    # Retain, removing a manifest would no longer delete the account as it does now, so refuse.
     if not policies.has_guards(config):
         why = f"{policies.NO_GUARDS}. Install the setup for one admin first."
         raise mistaken("--add-policies", why)

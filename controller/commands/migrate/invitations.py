@@ -1,4 +1,8 @@
-"""`export --invite`: reserves accounts and groups in lldap for objects."""
+"""Implements `export --invite`, which lets objects adopt existing lldap accounts and groups.
+
+An invitation is a value of the owner attribute (`kubernetes-owner`) of an account or group. It
+names the operator instance, the namespace and the name of the one object that may adopt it.
+"""
 
 import glob
 from collections import Counter, defaultdict
@@ -26,7 +30,10 @@ Wanted = Sequence[tuple[Entry, Invitation]]
 def invitations_for(
     entries: Iterable[Entry], objects: Iterable[tuple[Manifest, str]], instance: str
 ) -> Wanted:
-    """Return the invitations for manifests, each with the name under which it will be applied."""
+    """Pair each lldap account or group that has a manifest with the invitation for that manifest.
+
+    `objects` has each manifest together with the metadata.name under which it will be applied.
+    """
     by_name = {(kind_of(each).kind, name_of(each)): each for each in entries}
     return [
         (by_name[lldap_name], Invitation(instance, manifest.namespace, name))
@@ -36,7 +43,11 @@ def invitations_for(
 
 
 def note_other_invitations(wanted: Wanted, report: Report) -> None:
-    """Say which exported objects will be refused, for an export that writes no invitations."""
+    """Print a note about accounts and groups that hold an invitation for a different object.
+
+    This is for an export without --invite, which leaves those invitations in place. The exported
+    objects would then report a Conflict instead of adopting the accounts and groups.
+    """
     kept = [
         entry_label(entry)
         for entry, invitation in wanted
@@ -51,10 +62,14 @@ def note_other_invitations(wanted: Wanted, report: Report) -> None:
 
 
 class Inviter:
-    """Writes invitations for accounts and groups without an owner, and replaces unused ones.
+    """Writes invitations, which allow one named object to adopt an lldap account or group.
 
-    The owner attribute of another object that may exist, or a value that is not understood, is
-    never replaced. `live_objects` reads the cluster, which few invitations need.
+    An invitation is stored in the owner attribute, and replaces any earlier unused invitation. An
+    owner attribute is never overwritten if it cannot be parsed, or if it names another object that
+    may still exist.
+
+    `live_objects` reads the objects from the cluster. It is called only if an existing owner may
+    have to be replaced.
     """
 
     def __init__(
@@ -76,7 +91,10 @@ class Inviter:
     def invite_one(
         self, directory: Directory, kind: Kind, name: str, invitation: Invitation, own_user: str
     ) -> None:
-        """Invite one object to the user or group of exactly this name."""
+        """Write an invitation to the lldap account or group called `name`, which is not a pattern.
+
+        The operator's own account (`own_user`) and lldap's built-in groups are refused.
+        """
         is_user = kind is LLDAP_USER
         key = user_key(name) if is_user else group_key(name)
         entries: Sequence[Entry] = directory.users if is_user else directory.groups
@@ -90,9 +108,12 @@ class Inviter:
             self.invite([(entry, invitation)], is_named=True)
 
     def invite(self, wanted: Wanted, *, is_named: bool = False) -> None:
-        """Write the invitations. `is_named`: the command line names the entry and its object.
+        """Write each invitation to its account or group in lldap, and print a summary.
 
-        Raises what the client raises. The invitations that were written until then stay.
+        `is_named` is true if the user named the account or group and its object explicitly, with
+        --for. An owner that has been deleted is then replaced too.
+
+        Errors of the lldap client propagate. Invitations that were already written stay in place.
         """
         if wanted and not self._prepare_schema():
             return
@@ -105,7 +126,10 @@ class Inviter:
             self._summarize()
 
     def _prepare_schema(self) -> bool:
-        """Add the owner attribute if the operator has not yet; tell whether it is usable."""
+        """Add the owner attribute to lldap's user and group schemas if it is missing.
+
+        Return False, and report the problem, if the attribute exists with the wrong type or flags.
+        """
         schema = self._client.schema()
         shapes = {target: schema.of(target).get(MARK_ATTRIBUTE) for target in Target}
         if any(shape not in {None, SHAPE} for shape in shapes.values()):
@@ -123,7 +147,8 @@ class Inviter:
     def _invite(self, entry: Entry, invitation: Invitation, *, is_named: bool) -> None:
         what = f"the invitation of {entry_label(entry)}"
         try:
-            # An object may have adopted it since the export read it.
+            # Read the account or group again, because an object may have adopted it since the
+            # export read it.
             now = self._read_again(entry)
             if (now.uuid, name_of(now)) != (entry.uuid, name_of(entry)):
                 self._report.left_out(what, "it was replaced or renamed meanwhile: export again")
@@ -161,7 +186,15 @@ class Inviter:
     def _may_replace(
         self, entry: Entry, owner_attr: OwnerAttribute, invitation: Invitation, *, is_named: bool
     ) -> bool:
-        """Tell whether the owner is gone, or is the invited object and has come uninvited."""
+        """Return whether the invitation may overwrite an owner attribute that names an object.
+
+        This is allowed in two cases:
+
+        - The owning object is known to be deleted, and the user named the entry with --for
+          (`is_named`).
+        - The owner is the object being invited, and it had adopted the account from another
+          namespace without an invitation.
+        """
         if not (is_named or FORMER_OWNER_ATTRIBUTE in entry.attributes):
             return False
         live_objects = self._live_objects()
@@ -200,7 +233,10 @@ class Inviter:
 
 
 def _kind_and_lldap_name(manifest: Manifest) -> tuple[str, str] | None:
-    """Return the kind and the name in lldap, for the objects that adopt something."""
+    """Return the kind of an LldapUser or LldapGroup manifest, and its name in lldap.
+
+    Return None for other kinds and for built-in groups, which need no invitation.
+    """
     if manifest.kind == LLDAP_USER.kind:
         return manifest.kind, manifest.body["spec"]["username"]
     if manifest.kind == LLDAP_GROUP.kind:

@@ -1,4 +1,8 @@
-"""JSON as people and their programs write it: what can mean one thing only is taken."""
+"""Parses hand-written or generated JSON, and tolerates mistakes whose meaning is unambiguous.
+
+Comments, trailing commas, Markdown fences and Python's `True`, `False` and `None` are accepted with
+a note. Other syntax errors are reported with their position and advice on how to fix them.
+"""
 
 import bisect
 import json
@@ -25,7 +29,7 @@ _ODDITIES: Final = {
 }
 _WORDS: Final = {"true": "true", "false": "false", "null": "null", "none": "null"}
 
-# By how the messages of Python's parser begin.
+# This maps the beginning of an error message of Python's JSON parser to advice for the user.
 _ADVICE: Final = {
     "Expecting property name": "a name in double quotes must come here",
     "Expecting ':'": "a colon must come here, after the name",
@@ -37,24 +41,30 @@ _ADVICE: Final = {
     "Invalid control character": "a text goes on over a line or has a tab: write \\n or \\t for it",
     "Invalid \\": "a backslash in a text must be doubled: write \\\\",
 }
-# What may be quoted, since it tells nothing of a password.
+# An error message may quote an unexpected character only if it is one of these punctuation marks.
+# Any other character could reveal part of a password.
 _SHOWN: Final = frozenset("'`\u00b4\u2018\u2019\u201c\u201d\u201e{}[]():;=,")
 
 
 class Number(str):
-    """A number as it is written: `1.0` stays that, and no digit of a long one is lost."""
+    """A JSON number kept as its source text, so that `1.0` and long numbers stay unchanged."""
 
     __slots__ = ()
 
 
-class NotJson(Exception):  # noqa: N818 - it says what the text is
-    """The text cannot be read. The message says where and why, and quotes no value."""
+class NotJson(Exception):  # noqa: N818 - the name reads well without an Error suffix
+    """The text cannot be parsed as JSON.
+
+    The message describes the problem without quoting a value, because a value may be a password.
+    """
 
 
 def read_json(data: bytes) -> tuple[list[tuple[str, object]], list[str]]:
-    """Read values that follow each other, as jq does, or that are in lists. Raises NotJson.
+    """Parse a sequence of JSON values, as jq does, and flatten any top-level arrays.
 
-    Each with its place in words. Numbers are `Number`. Then what is to be known of the text.
+    Return two lists. The first has a (position, value) pair for each value, with a position such as
+    "line 3". The second has notes about mistakes that were tolerated. Numbers are returned as
+    `Number` strings. Raises NotJson if the data cannot be parsed.
     """
     try:
         text = decoded(data)
@@ -73,7 +83,7 @@ def _values(text: str, notes: list[str]) -> tuple[list[tuple[str, object]], list
 
 
 class _Reader:
-    """Reads one text."""
+    """Parses the JSON values in one text, and collects notes about duplicate keys."""
 
     def __init__(self, text: str) -> None:
         self.notes: list[str] = []
@@ -88,7 +98,10 @@ class _Reader:
         )
 
     def values(self) -> Iterator[tuple[str, object]]:
-        """Find the values and where they begin; brackets and commas of lists do not matter."""
+        """Yield the position and the value of each top-level JSON value, flattening arrays.
+
+        Commas between these values are optional.
+        """
         lists: list[int] = []
         position = 0
         while found := _NOT_BLANK.search(self._text, position):
@@ -125,7 +138,9 @@ class _Reader:
     def _problem(self, error: json.JSONDecodeError) -> NotJson:
         advice = next((text for begin, text in _ADVICE.items() if error.msg.startswith(begin)), "")
         position = error.pos
-        if error.msg.startswith("Expecting ','"):  # the parser names what comes after the gap
+        if error.msg.startswith("Expecting ','"):
+            # The parser points to the token after the missing comma, which may be on a later
+            # line. Point to the end of the previous token instead.
             position = len(self._text[:position].rstrip())
         found = self._text[error.pos : error.pos + 1]
         what = f", not {found}" if found in _SHOWN else ""
@@ -147,12 +162,17 @@ class _Reader:
 
 
 def _mended(text: str) -> tuple[str, list[str]]:
-    """Replace with spaces what is not JSON and has no meaning, and say what and where it was."""
+    """Repair harmless deviations from JSON, and return the new text and notes about the repairs.
+
+    Comments, Markdown fences, invisible characters and trailing commas become spaces, so that line
+    and column numbers stay the same. Words such as `True` and `None` become JSON literals.
+    """
     notes: dict[str, str] = {}
 
     def replaced(found: re.Match[str]) -> str:
         kind, old = found.lastgroup, found[0]
-        if kind is None:  # a text in quotes
+        # A match without a named group is a quoted JSON string, which must stay unchanged.
+        if kind is None:
             return old
         new = _WORDS[old.lower()] if kind == "word" else re.sub(r"[^\n]", " ", old)
         if new != old and kind not in notes:
@@ -165,6 +185,9 @@ def _mended(text: str) -> tuple[str, list[str]]:
 
 
 def _constant(word: str) -> None:
-    """Handle NaN, which pandas writes for an empty cell and jq reads as null."""
+    """Convert `NaN` to None, and raise NotJson for `Infinity` and `-Infinity`.
+
+    pandas writes `NaN` for an empty cell, and jq reads it as null.
+    """
     if word != "NaN":
         raise NotJson(f"{word} is no number: correct it")
