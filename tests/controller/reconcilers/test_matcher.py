@@ -1,4 +1,4 @@
-"""What a membership's names stand for, and what a status says of it."""
+"""Tests how an LldapMembership finds its user and group, and how its status records them."""
 
 import pytest
 from hypothesis import given
@@ -20,11 +20,11 @@ ALICE = UserCandidate("team-a", "default", "alice")
 STREET = GroupCandidate("team-a", "default", "STRAßE")
 
 
-def test_names_are_compared_as_lldap_compares_them():
+def test_membership_matches_user_and_group_names_case_insensitively():
     assert validate_membership_references(REFERENCE, [ALICE], [STREET]) == (ALICE, STREET)
 
 
-def test_user_ids_fold_ascii_alone_and_group_names_all_letters():
+def test_case_of_non_ascii_letters_matters_in_usernames_but_not_in_group_names():
     reference = MembershipReference("team-a", "default", "Änne", "ÄRZTE")
     user, group = (
         UserCandidate("team-a", "default", "änne"),
@@ -37,14 +37,14 @@ def test_user_ids_fold_ascii_alone_and_group_names_all_letters():
 
 
 @pytest.mark.parametrize("place", [("team-b", "default"), ("team-a", "other")])
-def test_another_namespace_or_instance_does_not_count(place):
+def test_membership_does_not_match_user_or_group_of_other_namespace_or_instance(place):
     with pytest.raises(UserNotFound):
         validate_membership_references(REFERENCE, [UserCandidate(*place, "alice")], [STREET])
     with pytest.raises(GroupNotFound):
         validate_membership_references(REFERENCE, [ALICE], [GroupCandidate(*place, "Straße")])
 
 
-def test_the_missing_side_is_told_the_user_first():
+def test_validation_reports_missing_user_before_missing_group():
     with pytest.raises(UserNotFound):
         validate_membership_references(REFERENCE, [], [])
     with pytest.raises(GroupNotFound):
@@ -57,7 +57,7 @@ def test_the_missing_side_is_told_the_user_first():
     name=st.text(alphabet="aA ", min_size=1, max_size=3),
     others=st.lists(st.text(alphabet="aA ", min_size=1, max_size=3)),
 )
-def test_a_space_is_part_of_a_name(name, others):
+def test_group_names_that_differ_in_spaces_do_not_match(name, others):
     reference = MembershipReference("team-a", "default", "alice", name)
     groups = [GroupCandidate("team-a", "default", other) for other in others]
     wanted = [group for group in groups if group.display_name.lower() == name.lower()]
@@ -68,13 +68,13 @@ def test_a_space_is_part_of_a_name(name, others):
             validate_membership_references(reference, [ALICE], groups)
 
 
-# --- what a status says of it -----------------------------------------------------------------
+# --- The user and group in an LldapMembership's status ---------------------------------------
 
 EDGE = Edge("alice", "u-1", 7, "g-7")
 
 
 @pytest.mark.parametrize("missing", ["userId", "userUuid", "groupId", "groupUuid"])
-def test_half_a_record_is_none(missing):
+def test_recorded_edge_is_none_when_status_lacks_a_field(missing):
     status = {}
     EDGE.record(status)
     del status[missing]
@@ -82,15 +82,15 @@ def test_half_a_record_is_none(missing):
 
 
 @pytest.mark.parametrize("wrong", [None, "7", 7.0, [7], {"x": 1}])
-def test_a_record_of_other_types_is_none(wrong):
+def test_recorded_edge_is_none_when_status_field_has_wrong_type(wrong):
     status = {}
     EDGE.record(status)
     assert Edge.recorded({**status, "groupId": wrong}) is None
     assert Edge.recorded({**status, "userUuid": 7}) is None
 
 
-def test_the_seal_covers_what_tells_the_edge_from_every_other():
-    """The user id follows from its uuid."""
+def test_signed_values_differ_when_user_uuid_group_id_or_group_uuid_differs():
+    """The user id needs no signature, because the user's uuid already identifies the account."""
     for other in (
         Edge("alice", "u-2", 7, "g-7"),
         Edge("alice", "u-1", 1, "g-7"),

@@ -1,4 +1,4 @@
-"""Attribute schemas: made once, never changed, and only of the declared shape Ready."""
+"""Tests that an LldapAttributeSchema creates its attribute, and never alters an existing one."""
 
 import pytest
 
@@ -27,7 +27,7 @@ def ready(bed, name="s", namespace="team-a"):
 
 
 def schema_changes(bed):
-    """The operator's changes of lldap's schema, the mark's own attribute aside."""
+    """Return the operator's changes to lldap's schema, except for adding the owner attribute."""
     made = [op for op in bed.mutations() if op.endswith("Attribute")]
     for own in ("addUserAttribute", "addGroupAttribute"):
         if own in made:
@@ -35,7 +35,7 @@ def schema_changes(bed):
     return made
 
 
-def test_an_attribute_is_added_once_with_every_flag():
+def test_schema_adds_attribute_to_lldap_once_with_its_type_and_flags():
     bed = Bed()
     schema_named(bed, "s", isList=True, isVisible=True, isEditable=True, attributeType="Integer")
     bed.run(700)
@@ -69,7 +69,7 @@ def test_an_attribute_is_added_once_with_every_flag():
         {"isEditable": True},
     ],
 )
-def test_another_shape_is_a_mismatch_and_is_left_alone(other):
+def test_schema_reports_mismatch_and_keeps_attribute_with_different_type_or_flags(other):
     bed = Bed()
     make_attribute(bed, "department")
     Directory(bed).make_user("hand", department="42")
@@ -85,7 +85,7 @@ def test_another_shape_is_a_mismatch_and_is_left_alone(other):
     assert schema_changes(bed) == []
 
 
-def test_another_type_on_the_other_target_is_a_mismatch_for_two_made_at_once():
+def test_one_schema_reports_mismatch_when_user_and_group_schemas_disagree_on_type():
     bed = Bed()
     schema_named(bed, "s")
     schema_named(bed, "t", target="Group", attributeType="Integer")
@@ -93,8 +93,11 @@ def test_another_type_on_the_other_target_is_a_mismatch_for_two_made_at_once():
     assert sorted([ready(bed), ready(bed, "t")]) == sorted([VERIFIED, MISMATCH])
 
 
-def test_another_type_that_came_while_it_waited_for_its_locks_is_a_mismatch(monkeypatch):
-    """It holds the name on both targets: two threads cannot add two types at once."""
+def test_schema_reports_mismatch_if_conflicting_type_appears_during_lock_wait(monkeypatch):
+    """The reconcile locks the attribute name for both users and groups.
+
+    Otherwise two threads could add the same name with different types at the same time.
+    """
     bed = Bed()
     bed.group("any")
     bed.settle()
@@ -109,8 +112,8 @@ def test_another_type_that_came_while_it_waited_for_its_locks_is_a_mismatch(monk
     assert waits.locks == [(("attribute", "Group/department"), ("attribute", "User/department"))]
 
 
-def test_an_edited_spec_never_deletes_the_attribute():
-    """The CRD refuses the edit; here it does not."""
+def test_editing_schema_spec_reports_mismatch_and_keeps_the_attribute():
+    """The CRD normally rejects these edits, so the test turns its validation off."""
     bed = Bed()
     lift_admission(bed, LLDAP_ATTRIBUTE_SCHEMA)
     schema_named(bed, "s")
@@ -125,7 +128,7 @@ def test_an_edited_spec_never_deletes_the_attribute():
     assert bed.mutations() == []
 
 
-def test_drift_of_a_deleted_attribute_is_repaired_with_the_values_of_our_objects():
+def test_attribute_deleted_in_lldap_is_recreated_with_values_from_group_spec():
     bed = Bed()
     bed.schema("department", "Group")
     bed.group("Team", attributes=[{"name": "department", "value": ["42"]}])
@@ -138,10 +141,10 @@ def test_drift_of_a_deleted_attribute_is_repaired_with_the_values_of_our_objects
     assert Directory(bed).group("Team").attributes["department"] == ["42"]
 
 
-# --- whose it is -----------------------------------------------------------------------------
+# --- Competing LldapAttributeSchemas, lost requests and reserved names -----------------------
 
 
-def test_who_declares_what_lldap_has_comes_before_an_older_object_of_another_shape():
+def test_schema_matching_lldap_wins_over_older_schema_with_different_type():
     bed = Bed()
     make_attribute(bed, "department")
     schema_named(bed, "s", attributeType="Integer")
@@ -154,7 +157,7 @@ def test_who_declares_what_lldap_has_comes_before_an_older_object_of_another_sha
     assert ready(bed) == CONFLICT
 
 
-def test_an_object_in_dry_run_claims_nothing_and_says_what_it_would_add():
+def test_dry_run_schema_previews_the_attribute_and_does_not_block_another_schema():
     bed = Bed()
     spec = {"attributeName": "department", "attributeType": "Integer", "target": "User"}
     bed.apply("LldapAttributeSchema", "s", spec, annotations=DRY_RUN)
@@ -168,7 +171,7 @@ def test_an_object_in_dry_run_claims_nothing_and_says_what_it_would_add():
 
 
 @pytest.mark.parametrize("fault", [lose_answer, lose_request])
-def test_C03_a_lost_answer_ends_with_the_attribute(fault):
+def test_attribute_is_created_despite_lost_request_or_response(fault):
     bed = Bed()
     bed.group("any")
     bed.settle()
@@ -187,8 +190,8 @@ def test_C03_a_lost_answer_ends_with_the_attribute(fault):
         ("Group", "Kubernetes-Owner"),
     ],
 )
-def test_A13_a_built_in_name_is_never_lldaps_business(target, name):
-    """The CRD refuses it; here it is an object that is older than the rule."""
+def test_schema_with_reserved_attribute_name_is_rejected_without_calling_lldap(target, name):
+    """The test turns CRD validation off to simulate an object stored before the rule existed."""
     bed = Bed()
     lift_admission(bed, LLDAP_ATTRIBUTE_SCHEMA)
     bed.settle()

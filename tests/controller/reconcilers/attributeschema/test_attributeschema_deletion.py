@@ -1,4 +1,4 @@
-"""An attribute goes only on an explicit word, while nobody uses it, and to nobody else's harm."""
+"""Tests when deleting an LldapAttributeSchema also deletes its attribute from lldap."""
 
 import pytest
 
@@ -32,10 +32,10 @@ def bed_with_schema(policy="Delete"):
     return bed
 
 
-# --- while it is used ------------------------------------------------------------------------
+# --- Attributes that are still in use --------------------------------------------------------
 
 
-def test_a_value_set_by_hand_right_before_holds_the_attribute():
+def test_schema_deletion_waits_while_an_unmanaged_account_uses_the_attribute():
     bed = bed_with_schema()
     Directory(bed).make_user("hand", department="42")
     delete(bed)
@@ -57,7 +57,7 @@ def test_a_value_set_by_hand_right_before_holds_the_attribute():
         (9, "user user2 of lldap and 6 more have or name it"),
     ],
 )
-def test_many_holders_are_counted_not_listed(holders, words):
+def test_attribute_in_use_message_names_three_users_and_counts_the_rest(holders, words):
     bed = bed_with_schema()
     for number in range(holders):
         Directory(bed).make_user(f"user{number}", department="42")
@@ -66,11 +66,11 @@ def test_many_holders_are_counted_not_listed(holders, words):
     assert words in bed.message("LldapAttributeSchema", "s")
 
 
-# --- whose it is -----------------------------------------------------------------------------
+# --- Ownership of the attribute --------------------------------------------------------------
 
 
 @pytest.mark.parametrize("namespace", ["team-a", "team-b"])
-def test_the_attribute_is_handed_over_in_place(namespace):
+def test_deleted_schema_hands_attribute_to_identical_schema_without_changing_lldap(namespace):
     bed = bed_with_schema()
     Directory(bed).make_user("hand", department="42")
     bed.clock.advance(5)
@@ -84,7 +84,7 @@ def test_the_attribute_is_handed_over_in_place(namespace):
     assert bed.mutations() == []
 
 
-def test_an_object_of_another_shape_inherits_nothing():
+def test_attribute_is_recreated_when_remaining_schema_has_different_type():
     bed = bed_with_schema()
     bed.clock.advance(5)
     schema_named(bed, "other", attributeType="Integer")
@@ -96,7 +96,7 @@ def test_an_object_of_another_shape_inherits_nothing():
     assert bed.lldap.snapshot().users.stored["department"].kind == "INTEGER"
 
 
-def test_what_was_never_its_own_stays_with_a_warning():
+def test_deleting_schema_that_never_owned_the_attribute_keeps_attribute_and_warns():
     bed = Bed()
     make_attribute(bed, "department", "INTEGER")
     schema_named(bed, "s", deletionPolicy="Delete")
@@ -111,7 +111,7 @@ def test_what_was_never_its_own_stays_with_a_warning():
     assert notes == [words]
 
 
-def test_an_attribute_of_another_shape_stays_and_a_warning_says_so():
+def test_deleting_schema_keeps_attribute_and_warns_if_its_type_changed_in_lldap():
     bed = bed_with_schema()
     with bed.lldap.database() as store:
         store.state.users.delete_attribute("department")
@@ -126,10 +126,10 @@ def test_an_attribute_of_another_shape_stays_and_a_warning_says_so():
     assert "LeftAlone" in bed.events.reasons()
 
 
-# --- the world around it ---------------------------------------------------------------------
+# --- Dry-run ---------------------------------------------------------------------------------
 
 
-def test_a_dry_run_object_waits_while_its_attribute_is_there():
+def test_schema_deletion_waits_until_dry_run_annotation_is_removed():
     bed = bed_with_schema()
     bed.annotate("LldapAttributeSchema", "s", "dry-run")
     delete(bed)

@@ -1,4 +1,4 @@
-"""The life of an LldapAttributeSchema."""
+"""Tests that the type of an existing LldapAttributeSchema cannot be changed."""
 
 import pytest
 
@@ -13,7 +13,7 @@ def bed(installed_bed):
     return installed_bed
 
 
-def test_its_shape_cannot_be_changed(bed):
+def test_api_server_rejects_change_of_attribute_type(bed):
     bed.schema("department")
     becomes(bed, KIND, NAME)
     change = {"spec": {"attributeType": "Integer"}}

@@ -1,4 +1,4 @@
-"""What the operator undoes stays visible, and so does a fight with another writer."""
+"""Tests how the status and events report changes in lldap that the operator has undone."""
 
 import pytest
 
@@ -53,7 +53,7 @@ CHANGES = {
 
 
 @pytest.mark.parametrize("expected", CHANGES, ids=str)
-def test_the_status_counts_each_undone_change_across_restarts_without_its_value(bed, expected):
+def test_status_counts_undone_changes_across_restarts_without_showing_values(bed, expected):
     is_grave = expected[1] == "MemberRemoved" or expected[2] in {"email", "password"}
     for count in (1, 2):
         CHANGES[expected](Directory(bed), bed.lldap)
@@ -65,7 +65,7 @@ def test_the_status_counts_each_undone_change_across_restarts_without_its_value(
         restart(bed)
 
 
-def test_only_the_last_five_are_kept(bed):
+def test_status_keeps_only_the_last_five_undone_changes(bed):
     names = [f"g{number}" for number in range(6)]
     for name in names:
         bed.group(name)
@@ -77,7 +77,7 @@ def test_only_the_last_five_are_kept(bed):
     assert [each[2] for each in undone(bed)] == names[:0:-1]
 
 
-def test_a_removal_during_a_pause_is_reported_when_it_is_undone(bed):
+def test_membership_removed_during_pause_is_listed_in_undone_changes_after_resume(bed):
     bed.annotate(USER, "ann", PAUSED_ANNOTATION)
     Directory(bed).remove("ann", "lldap_admin")
     wait(bed)
@@ -86,7 +86,7 @@ def test_a_removal_during_a_pause_is_reported_when_it_is_undone(bed):
     assert undone(bed) == [("ann", "MemberRemoved", "lldap_admin", 1)]
 
 
-def test_the_operators_own_work_is_no_undone_change(bed):
+def test_changes_made_by_the_operator_are_not_reported_as_undone_changes(bed):
     bed.lldap.hooks.append(refused("addUserToGroup", "busy"))
     bed.user("ann", email="new@example.org", groups=["board"])
     bed.settle()
@@ -106,7 +106,7 @@ def test_the_operators_own_work_is_no_undone_change(bed):
 
 
 @pytest.mark.parametrize("over", ["password", "group"])
-def test_in_a_fight_the_object_never_says_verified_while_lldap_differs(bed, over):
+def test_user_reports_drifted_while_another_writer_keeps_changing_the_account(bed, over):
     def is_as_declared():
         password = password_in(bed, "app-password")
         return bed.login("app", password) == 200 and "staff" in groups_of(bed, "app")
@@ -125,7 +125,7 @@ def test_in_a_fight_the_object_never_says_verified_while_lldap_differs(bed, over
     assert (is_as_declared(), bed.ready(USER, "app")[1]) == (True, "Verified")
 
 
-def test_a_back_off_holds_up_no_lock_out(bed):
+def test_disabling_user_takes_effect_immediately_during_drift_backoff(bed):
     for _ in range(6):
         Directory(bed).edit("ann", display_name="other")
         bed.run(15, step=15)
@@ -135,7 +135,7 @@ def test_a_back_off_holds_up_no_lock_out(bed):
     assert bed.ready(USER, "ann") == ("True", "Disabled")
 
 
-def test_a_user_that_saw_its_group_renamed_learns_that_the_name_is_back(bed):
+def test_groups_ready_becomes_true_again_after_group_rename_is_undone(bed):
     Directory(bed).rename_group("staff", "other")
     operator = bed.operator
     operator.mirror.refresh(operator.directory.client)

@@ -1,4 +1,4 @@
-"""Deletions while lldap is down, because a prune or the deletion of its namespace stopped it.
+"""Tests deletions while lldap is down because a prune or a namespace deletion stopped it.
 
 lldap cannot start again until its Terminating namespace is gone.
 """
@@ -33,7 +33,7 @@ def namespaces(bed):
 
 
 @pytest.mark.parametrize("restarts", [False, True], ids=["", "after a restart"])
-def test_the_namespace_does_not_wait_for_retained_accounts_of_applications(bed, restarts):
+def test_retained_application_users_do_not_block_namespace_deletion_during_outage(bed, restarts):
     allowed = {"spec": {"allowedNamespaces": ["team-a"]}}
     bed.merge("LldapGroup", "default--lldap-strict-readonly", allowed, VIRTUAL)
     spec = {"deletionPolicy": "Retain", "groups": [READERS]}
@@ -53,7 +53,7 @@ def test_the_namespace_does_not_wait_for_retained_accounts_of_applications(bed, 
     assert Directory(bed).members(READERS) == {"authelia", "wiki"}
 
 
-def test_namespace_does_not_wait_for_application_that_was_deleted_before_it(bed):
+def test_already_deleted_retained_user_does_not_block_namespace_deletion_during_outage(bed):
     bed.user("authelia", passwordPolicy="Generate", deletionPolicy="Retain")
     bed.until(lambda: bed.current("LldapUser", "authelia") == ("True", "Verified"))
     bed.lldap.hooks.append(refuse)
@@ -65,8 +65,8 @@ def test_namespace_does_not_wait_for_application_that_was_deleted_before_it(bed)
 
 
 @pytest.mark.parametrize("restarts", [False, True], ids=["", "after a restart"])
-def test_prune_that_also_stops_lldap_is_held(bed, restarts):
-    """The guard reaches its threshold of three only if it counts the application's account."""
+def test_mass_deletion_guard_holds_users_pruned_while_lldap_is_down(bed, restarts):
+    """The mass deletion guard reaches its threshold of three only if it counts svc-authelia."""
     homes = {"alice": "team-a", "bob": "team-a", "svc-authelia": "team-b"}
     bed.user("alice", passwordPolicy="GenerateOnce", deletionPolicy="Retain")
     bed.user("bob", passwordPolicy="GenerateOnce", deletionPolicy="Delete")

@@ -1,4 +1,4 @@
-"""Keyed locks: who excludes whom, and that nothing is left behind."""
+"""Tests that `KeyedLocks` gives each key to one thread at a time and discards unused locks."""
 
 import os
 import random
@@ -11,8 +11,8 @@ from controller.reconcilers.common.locks import KeyedLocks
 KEYS = [("user", "a"), ("user", "b"), ("group", "1"), ("group", "2")]
 
 
-def test_nobody_meets_another_under_a_key_and_all_come_in():
-    """In whatever order they ask for how many keys."""
+def test_keyed_locks_admit_one_thread_per_key_without_deadlock():
+    """Each task requests three random keys, in any order and possibly with duplicates."""
     locks, rng = KeyedLocks(), random.Random(1)
     inside = dict.fromkeys(KEYS, 0)
     most = dict.fromkeys(KEYS, 0)
@@ -33,7 +33,7 @@ def test_nobody_meets_another_under_a_key_and_all_come_in():
     assert not locks._locks
 
 
-def test_work_that_fails_leaves_nothing_locked():
+def test_keyed_locks_are_released_after_an_exception():
     locks = KeyedLocks()
     with pytest.raises(ValueError, match="no"), locks.hold(KEYS):
         raise ValueError("no")

@@ -1,4 +1,4 @@
-"""What differs, what an object owns, and what may be taken for ours without a record."""
+"""Tests how an LldapUser is compared with its account, and how an unedited account is detected."""
 
 import dataclasses
 
@@ -41,13 +41,13 @@ def dated(modified, password=CREATED):
 
 
 @given(st.frozensets(st.sampled_from(NAMES)))
-def test_names_of_attributes_are_told_from_fields_and_back(names):
+def test_difference_removes_dropped_attributes_even_if_named_like_spec_fields(names):
     managed = begun(**dict.fromkeys(names, ("x",))).spec_fields | {"passwordSecretRef"}
     live = user(attributes=dict.fromkeys(NAMES, ("x",)))
     assert begun().difference(live, managed).remove == tuple(sorted(names))
 
 
-def test_all_that_an_account_has_is_what_can_be_set():
+def test_populated_fields_lists_only_values_that_a_spec_can_set():
     found = user(
         first_name="A",
         attributes={
@@ -77,9 +77,10 @@ def test_all_that_an_account_has_is_what_can_be_set():
         (dated("2030-01-01T00:00:09.1+00:00"), False),
         (dated("2030-01-01T00:01:00+00:00", "2030-01-01T00:01:00+00:00"), False),
         (dated("2030-01-01T00:00:09.2+00:00", "2030-01-01T00:00:09.1+00:00"), False),
-        (user(), False),  # this lldap does not tell
+        # Older lldap versions report no modification date, so an edit cannot be ruled out.
+        (user(), False),
     ],
 )
-def test_an_account_is_as_created_when_only_our_own_password_came_after(account, as_created):
+def test_is_as_created_allows_only_a_password_change_shortly_after_creation(account, as_created):
     assert RECONCILE_SECONDS < 60
     assert is_as_created(account) is as_created

@@ -1,4 +1,4 @@
-"""What deleting an object does to its entry: facts in, decision out."""
+"""Tests `decide_deletion`, which chooses what happens to the lldap entry of a deleted object."""
 
 from dataclasses import replace
 
@@ -36,7 +36,9 @@ LEAVE, WAIT = "leave user alice in lldap", "wait while LldapUser away/al is paus
         ({"is_owned": False, "retains": True}, "IGNORE", "", None),
     ],
 )
-def test_what_becomes_of_the_entry(facts, action, words, refusal):
+def test_decide_deletion_returns_expected_action_description_and_refusal(
+    facts, action, words, refusal
+):
     plan = decide_deletion(DeletionFacts(entry=ALICE, **facts))
     assert (plan.action.name, plan.description) == (action, words)
     assert (plan.refusal and plan.refusal[0]) == refusal
@@ -46,7 +48,7 @@ def test_what_becomes_of_the_entry(facts, action, words, refusal):
 @pytest.mark.parametrize(
     "owner_attr", ["created there default away/al uid", "invite default away/al", "?"]
 )
-def test_an_entry_with_another_owner_is_left_alone(owner_attr):
+def test_decide_deletion_ignores_entry_with_another_owner_and_reports_conflict(owner_attr):
     entry = replace(ALICE, attributes={MARK_ATTRIBUTE: (owner_attr,)})
     plan = decide_deletion(DeletionFacts(entry=entry, is_owned=False))
     assert (plan.action.name, plan.refusal[0]) == ("IGNORE", "Conflict")

@@ -1,4 +1,4 @@
-"""A deletion in dry-run says what the deletion does without the annotation."""
+"""Tests that the dry-run message and the events of a deleted LldapUser describe the outcome."""
 
 import pytest
 
@@ -18,7 +18,7 @@ PAUSED = {"annotations": {PAUSED_ANNOTATION: "true"}}
         (None, "club", "delete user alice (its password is destroyed at once)", {"Deleted"}),
     ],
 )
-def test_the_dry_run_and_the_deletion_agree(heir, group, words, events):
+def test_dry_run_of_user_deletion_predicts_the_real_outcome(heir, group, words, events):
     bed = Bed()
     Directory(bed).make_group("club")
     bed.user("alice")
@@ -35,7 +35,7 @@ def test_the_dry_run_and_the_deletion_agree(heir, group, words, events):
     assert {"HandedOver", "LeftAlone", "Deleted"} & set(bed.events.reasons()) == events
 
 
-def test_deleting_an_object_without_the_account_names_the_owner():
+def test_deleting_user_that_does_not_own_its_account_emits_event_naming_the_owner():
     bed = Bed()
     bed.user("alice")
     bed.settle()

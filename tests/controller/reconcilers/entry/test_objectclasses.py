@@ -1,4 +1,4 @@
-"""LDAP object classes of all users and groups: added once a server, whatever else goes on."""
+"""Tests that the operator adds the configured LDAP object classes for users and groups."""
 
 import logging
 
@@ -14,7 +14,7 @@ def added(bed):
     return [list(table.added_classes.values()) for table in (tables.users, tables.groups)]
 
 
-def test_what_lldap_lacks_is_added_and_nothing_is_removed():
+def test_missing_object_classes_are_added_and_existing_classes_are_kept():
     bed = Bed()
     with bed.lldap.database() as store:
         store.state.groups.add_object_class("theirs")
@@ -23,7 +23,7 @@ def test_what_lldap_lacks_is_added_and_nothing_is_removed():
     assert added(bed) == [["shadowAccount"], ["theirs", "x"]]
 
 
-def test_a_refusal_is_told_and_tried_again_and_holds_nothing_up(caplog):
+def test_refused_object_class_is_logged_and_retried_without_blocking_user_creation(caplog):
     bed = Bed(**WANTED)
     bed.lldap.hooks.append(refused("addUserObjectClass", "Database error: `no`"))
     bed.user("alice")

@@ -1,4 +1,7 @@
-"""The table "Deleting an LldapUser" of docs/reference/access.md, with each propagation policy."""
+"""Tests the table "Deleting an LldapUser" in docs/reference/access.md.
+
+Each test runs with every propagation policy of Kubernetes.
+"""
 
 import pytest
 
@@ -21,7 +24,9 @@ from tests.support.lifecycle import VIRTUAL, goes
 pytestmark = pytest.mark.parametrize("cascade", CASCADES)
 
 ALL = {"by-hand", "before", "given", "dropped"}
-ROWS = {  # whether it is adopted, its policy, and the groups that it stays in
+# Each row gives whether the account is adopted, its deletionPolicy, and the groups that it keeps
+# after the LldapUser is deleted. The groups are None if the account is deleted as well.
+ROWS = {
     "created": (False, None, None),
     "doomed": (True, "Delete", None),
     "retained": (False, "Retain", {"by-hand", "before", "given"}),
@@ -37,7 +42,10 @@ def bed(installed_bed):
 
 @pytest.fixture
 def passwords(bed):
-    """A user for each row, in ALL groups, with a Secret of its name."""
+    """Create an LldapUser for each of `ROWS`, and return the passwords by username.
+
+    Each account is a member of every group in `ALL`, and has a generated Secret with its name.
+    """
     directory = make_groups(bed, *sorted(ALL))
     for name, (adopted, policy, _) in ROWS.items():
         if adopted:
@@ -73,7 +81,9 @@ def assert_as_the_table_says(bed, passwords):
 
 
 @pytest.mark.parametrize("down", ["nothing", "operator", "lldap"])
-def test_policy_and_origin_decide(bed, passwords, cascade, down):
+def test_deletion_policy_and_origin_decide_whether_account_secret_and_groups_remain(
+    bed, passwords, cascade, down
+):
     if down == "lldap":
         bed.lldap.hooks.append(refuse)
     for name in ROWS:
@@ -92,7 +102,9 @@ def test_policy_and_origin_decide(bed, passwords, cascade, down):
 
 
 @pytest.mark.parametrize("annotation", ["paused", "dry-run"])
-def test_pause_and_dry_run_only_hold_the_deletion_back(bed, passwords, cascade, annotation):
+def test_pause_and_dry_run_postpone_user_deletion_without_changing_its_outcome(
+    bed, passwords, cascade, annotation
+):
     for name in ROWS:
         bed.annotate("LldapUser", name, annotation)
         bed.merge("LldapUser", name, {"spec": {"groups": ["before", "given"]}})
@@ -110,7 +122,9 @@ def test_pause_and_dry_run_only_hold_the_deletion_back(bed, passwords, cascade, 
     assert_as_the_table_says(bed, passwords)
 
 
-def test_all_stays_after_release(bed, passwords, cascade):
+def test_deleting_users_after_release_command_keeps_accounts_secrets_and_groups(
+    bed, passwords, cascade
+):
     bed.stop()
     Release(bed.admin, "default", None, print, moved=False, dry_run=False).release_objects()
     bed.delete("LldapUser", "", cascade=cascade)
@@ -119,8 +133,8 @@ def test_all_stays_after_release(bed, passwords, cascade):
     assert_all_stays(bed, passwords)
 
 
-def test_all_stays_during_an_uninstall(bed, passwords, cascade):
-    # It keeps the namespace Terminating, as the operator's Pod would.
+def test_deleting_users_during_uninstall_keeps_accounts_secrets_and_groups(bed, passwords, cascade):
+    # This finalizer keeps the operator's namespace Terminating, as the operator's Pod would.
     bed.apply("LldapGroup", "held", {"displayName": "held"}, VIRTUAL, finalizers=["example.org/a"])
     bed.delete_namespace(VIRTUAL)
     for name in ROWS:

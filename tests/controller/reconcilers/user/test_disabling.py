@@ -1,4 +1,4 @@
-"""spec.disabled and spec.expiresAt."""
+"""Tests how spec.disabled and spec.expiresAt revoke access, and how access is restored."""
 
 import base64
 import datetime
@@ -47,7 +47,7 @@ def in_seconds(bed, seconds):
 
 
 @pytest.mark.parametrize("policy", ["Manage", "Generate", "InitialOnly", "Ignore"])
-def test_disabling_takes_all_access_and_enabling_gives_back_what_is_declared(policy):
+def test_disabling_user_revokes_all_access_and_enabling_restores_access_in_spec(policy):
     bed, directory = alice(policy)
     old, uuid = password(bed), directory.uuid("alice")
     directory.make_group("club", "alice")
@@ -70,7 +70,7 @@ def test_disabling_takes_all_access_and_enabling_gives_back_what_is_declared(pol
     assert len(notes(bed, "Enabled")) == 1
 
 
-def test_an_account_that_begins_disabled_gets_its_first_password_when_it_is_enabled():
+def test_account_created_disabled_gets_its_first_password_when_enabled():
     bed, _ = alice("InitialOnly", disabled=True)
     assert (bed.ready("LldapUser", "alice"), bed.login("alice", FIRST)) == (DISABLED, 401)
     edit(bed, disabled=False)
@@ -87,7 +87,7 @@ def test_an_account_that_begins_disabled_gets_its_first_password_when_it_is_enab
     ],
 )
 @pytest.mark.parametrize("taken", [{"groups": []}, {"disabled": True}])
-def test_no_other_failure_holds_up_a_revocation(broken, taken):
+def test_access_is_revoked_even_if_another_spec_field_cannot_be_applied(broken, taken):
     bed, directory = alice()
     directory.make_user("bob")
     edit(bed, **broken, **taken)
@@ -95,7 +95,7 @@ def test_no_other_failure_holds_up_a_revocation(broken, taken):
     assert bed.login("alice", FIRST) == (401 if "disabled" in taken else 200)
 
 
-def test_what_a_session_undoes_is_taken_again_within_a_minute():
+def test_password_and_group_given_to_disabled_account_are_revoked_within_a_minute():
     bed, directory = alice(disabled=True)
     bed.lldap.set_password("alice", "her own again")
     directory.add("alice", "family")
@@ -104,9 +104,10 @@ def test_what_a_session_undoes_is_taken_again_within_a_minute():
 
 
 @pytest.mark.parametrize("disabled", [False, True])
-def test_the_check_costs_a_few_requests_and_none_without_disabled_accounts(disabled):
+def test_lock_out_check_sends_few_requests_and_none_without_disabled_accounts(disabled):
     bed = Bed()
-    bed.start(poll_seconds=0)  # Polls would replace the check.
+    # Turn polling off, because polls would replace the periodic check of disabled accounts.
+    bed.start(poll_seconds=0)
     for number in range(12):
         bed.user(f"user{number}", disabled=disabled)
     bed.settle()
@@ -115,7 +116,7 @@ def test_the_check_costs_a_few_requests_and_none_without_disabled_accounts(disab
     assert len(bed.operations()) in ({1, 2, 3} if disabled else {0})
 
 
-def test_an_account_with_rights_from_elsewhere_loses_only_what_it_was_granted():
+def test_disabling_manually_promoted_admin_removes_only_groups_granted_by_operator():
     bed, directory = alice()
     directory.add("alice", "lldap_admin")
     edit(bed, disabled=True)
@@ -127,7 +128,7 @@ def test_an_account_with_rights_from_elsewhere_loses_only_what_it_was_granted():
 @pytest.mark.parametrize(
     ("policy", "event"), [("Manage", "SessionsEnded"), ("Ignore", "SessionsRemain")]
 )
-def test_leaving_a_built_in_group_ends_the_sessions_or_says_that_they_remain(policy, event):
+def test_leaving_lldap_admin_ends_sessions_or_warns_that_sessions_remain(policy, event):
     bed, _ = alice(policy, "lldap-system", groups=["lldap_admin"])
     edit(bed, "lldap-system", groups=[])
     assert len(notes(bed, event)) == 1
@@ -138,7 +139,7 @@ def test_leaving_a_built_in_group_ends_the_sessions_or_says_that_they_remain(pol
 
 
 @pytest.mark.parametrize("kind", ["LldapUser", "LldapMembership"])
-def test_access_ends_on_time_without_a_resync_and_a_later_time_gives_it_back(kind):
+def test_access_ends_at_expires_at_and_returns_when_expires_at_is_extended(kind):
     bed, directory = alice(groups=[])
     bed.membership("alice", "family", name="alice")
     bed.merge(kind, "alice", {"spec": {"expiresAt": in_seconds(bed, 9002)}})
@@ -151,7 +152,7 @@ def test_access_ends_on_time_without_a_resync_and_a_later_time_gives_it_back(kin
     assert (directory.members("family"), bed.login("alice", FIRST)) == ({"alice"}, 200)
 
 
-def test_what_expired_meanwhile_comes_first_after_a_start():
+def test_user_that_expired_during_operator_downtime_loses_groups_before_other_work():
     bed, _ = alice()
     edit(bed, expiresAt=in_seconds(bed, 30))
     bed.user("aaron")
@@ -164,7 +165,7 @@ def test_what_expired_meanwhile_comes_first_after_a_start():
 
 
 @pytest.mark.parametrize("restart", [False, True])
-def test_a_user_that_expires_while_lldap_is_down_is_not_ready(restart):
+def test_user_that_expires_while_lldap_is_down_is_not_ready(restart):
     bed, _ = alice()
     edit(bed, expiresAt=in_seconds(bed, 10))
     bed.lldap.hooks.append(refuse)
@@ -174,7 +175,7 @@ def test_a_user_that_expires_while_lldap_is_down_is_not_ready(restart):
     assert bed.ready("LldapUser", "alice") == ("False", "LldapUnavailable")
 
 
-def test_a_password_of_the_second_of_the_creation_is_revoked_too():
+def test_lock_out_revokes_password_set_in_same_second_as_account_creation():
     bed = Bed(whole_seconds=True)
     Directory(bed).make_user("alice")
     bed.secret("login", FIRST)
@@ -185,7 +186,7 @@ def test_a_password_of_the_second_of_the_creation_is_revoked_too():
     assert bed.login("alice", "alice's own password") == 401
 
 
-def test_a_password_that_a_session_sets_in_the_second_of_the_lock_out_is_revoked_too():
+def test_password_set_in_same_second_as_lock_out_is_revoked():
     bed = Bed(whole_seconds=True)
     bed.user("alice", disabled=True)
     bed.settle()
@@ -195,7 +196,7 @@ def test_a_password_that_a_session_sets_in_the_second_of_the_lock_out_is_revoked
     assert (bed.ready("LldapUser", "alice"), bed.login("alice", "her own again")) == (DISABLED, 401)
 
 
-def test_a_failed_lock_out_gives_the_former_password_of_an_adopted_account_no_group():
+def test_adopted_account_joins_no_group_while_old_password_survives_failed_lock_out():
     def lose_passwords(call, forward):
         if "/register/" in call.operation:
             raise ConnectionLostError(sent=False)
@@ -219,7 +220,7 @@ def test_a_failed_lock_out_gives_the_former_password_of_an_adopted_account_no_gr
     assert (bed.login("alice", FIRST), directory.members("family")) == (200, {"alice"})
 
 
-def test_the_preview_of_a_protected_account_says_what_disabling_does_and_what_fails():
+def test_dry_run_of_disabling_admin_lists_group_removal_and_protected_account_error():
     bed, directory = alice()
     directory.add("alice", "lldap_admin")
     bed.annotate("LldapUser", "alice", "dry-run")
@@ -228,7 +229,7 @@ def test_the_preview_of_a_protected_account_says_what_disabling_does_and_what_fa
     assert "would do: take alice out of family; report ProtectedAccount" in message
 
 
-def test_a_group_that_includes_a_protected_account_again_is_not_called_lost():
+def test_disabling_admin_does_not_report_group_granted_by_include_groups_as_lost():
     bed, directory = alice()
     bed.group("club")
     bed.run(2)
@@ -245,8 +246,11 @@ def test_a_group_that_includes_a_protected_account_again_is_not_called_lost():
 
 
 @pytest.mark.parametrize("annotation", ["paused", "dry-run"])
-def test_including_group_adds_protected_account_when_its_disabled_user_is_suspended(annotation):
-    """The account was never locked out, and spec.disabled of a suspended LldapUser is ignored."""
+def test_include_groups_adds_disabled_admin_when_user_is_paused_or_in_dry_run(annotation):
+    """The admin's account is protected, so spec.disabled never locked the account out.
+
+    While the LldapUser is paused or in dry-run, spec.disabled is ignored.
+    """
     bed, directory = alice()
     bed.group("club")
     bed.run(2)
@@ -262,7 +266,7 @@ def test_including_group_adds_protected_account_when_its_disabled_user_is_suspen
     assert directory.members("wiki") == {"alice"}
 
 
-def test_the_status_names_the_groups_that_were_lost_until_the_account_is_back_in_them():
+def test_status_lists_lost_groups_until_account_rejoins_or_reconcile_at_is_set():
     bed, directory = alice()
     directory.make_group("club", "alice")
     directory.make_group("finance", "alice")
@@ -278,13 +282,14 @@ def test_the_status_names_the_groups_that_were_lost_until_the_account_is_back_in
     assert "lostGroups" not in bed.get("LldapUser", "alice")["status"]
 
 
-def test_an_account_restored_before_its_lock_out_is_confirmed_gets_a_new_password():
+def test_account_restored_before_its_lock_out_is_confirmed_gets_a_new_password():
     bed = Bed(whole_seconds=True, recycle_bin_seconds=3600)
     bed.user("wiki", **generate("wiki"))
     bed.run(3)
     old = password_in(bed, "wiki")
     bed.delete("LldapUser", "wiki")
-    bed.until(lambda: bed.login("wiki", old) != 200)  # MariaDB confirms it a second later.
+    # With dates in whole seconds, as on MariaDB, the lock-out is confirmed only a second later.
+    bed.until(lambda: bed.login("wiki", old) != 200)
     bed.user("wiki", **generate("wiki"))
     bed.run(5)
     assert bed.login("wiki", old) != 200

@@ -1,4 +1,4 @@
-"""A registration counts when it is shown to work, whatever goes wrong on the way."""
+"""Tests that setting a password survives faults, and leaves no copy in the operator's memory."""
 
 import gc
 import types
@@ -37,13 +37,14 @@ FAULTS = {
 }
 NEVER_DONE = [name for name in FAULTS if name not in {"lost answer", "late answer"}]
 
-BY_PROBES = "refused connection"  # tried again when a probe finds lldap well
+# After this fault, the operator retries whenever a probe finds lldap healthy.
+BY_PROBES = "refused connection"
 
 
 @pytest.mark.parametrize("fault", FAULTS)
 @pytest.mark.parametrize("path", [REGISTER_START, REGISTER_FINISH, PROOF_START])
 @pytest.mark.parametrize("policy", ["Manage", "InitialOnly"])
-def test_a_registration_that_fails_once_is_made_to_work(bed, policy, path, fault):
+def test_password_works_after_one_registration_request_fails(bed, policy, path, fault):
     bed.secret("pw", FIRST)
     bed.group("first")
     bed.settle()
@@ -56,7 +57,7 @@ def test_a_registration_that_fails_once_is_made_to_work(bed, policy, path, fault
 
 
 @pytest.mark.parametrize("fault", NEVER_DONE)
-def test_a_refused_registration_is_not_taken_for_done(bed, fault):
+def test_failed_password_registration_is_not_recorded_as_successful(bed, fault):
     settled_user(bed)
     before = status(bed)
     bed.lldap.hooks.append(only(REGISTER_FINISH, FAULTS[fault](bed)))
@@ -69,17 +70,18 @@ def test_a_refused_registration_is_not_taken_for_done(bed, fault):
     assert "PasswordSet" not in bed.events.reasons()
     assert can_log_in(bed, FIRST)
     if fault != BY_PROBES:
-        assert registrations(bed) < 20  # with back-off
+        # The retries back off, so there are few attempts within the minute.
+        assert registrations(bed) < 20
     bed.lldap.hooks.clear()
     resync(bed)
     assert bed.ready("LldapUser", "alice") == ("True", "Verified")
     assert can_log_in(bed, SECOND)
 
 
-# --- where the value is: nowhere -----------------------------------------------------------
+# --- Passwords in the operator's memory ------------------------------------------------------
 
 
-def test_the_value_stays_in_no_memory_of_the_operator(bed):
+def test_operator_keeps_no_plaintext_password_in_memory_after_registration(bed):
     canary = b"S3cr3t-CANARY-in-memory"
     bed.secret("pw", canary)
     with_password(bed)
@@ -97,13 +99,14 @@ def test_the_value_stays_in_no_memory_of_the_operator(bed):
 
 
 def reachable(root):
-    """All objects that `root` holds, but for code and for the two servers."""
+    """Return all objects reachable from `root`, except code and the two simulated servers."""
     outside = (ApiServer, Lldap, types.ModuleType, type, types.FunctionType, types.CodeType)
     seen = {}
     todo = [root]
     while todo:
         each = todo.pop()
-        if isinstance(each, types.FunctionType):  # its globals are those of a module
+        # Follow only a function's closure, because its globals belong to a module.
+        if isinstance(each, types.FunctionType):
             todo += [cell.cell_contents for cell in each.__closure__ or ()]
         if id(each) in seen or isinstance(each, outside):
             continue

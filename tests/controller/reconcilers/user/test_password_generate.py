@@ -1,4 +1,4 @@
-"""passwordPolicy Generate: the operator makes the password and the Secret that programs read."""
+"""Tests passwordPolicy Generate, with which the operator creates the password and its Secret."""
 
 import base64
 import itertools
@@ -55,7 +55,7 @@ def bed():
     return Bed(**LDAP)
 
 
-def test_the_secret_has_all_that_a_program_needs(bed):
+def test_generated_secret_contains_password_and_ldap_connection_details(bed):
     generated(bed, "Grafana", object="grafana")
     bed.run(3)
     assert ready(bed) == ("True", "Verified")
@@ -83,7 +83,7 @@ def test_the_secret_has_all_that_a_program_needs(bed):
     assert "SecretWritten" in bed.events.reasons()
 
 
-def test_each_account_has_a_password_of_its_own_which_then_stays(bed):
+def test_generated_passwords_differ_per_account_and_survive_restart(bed):
     for name in ("grafana", "jellyfin"):
         generated(bed, name, name)
     bed.run(3)
@@ -97,7 +97,7 @@ def test_each_account_has_a_password_of_its_own_which_then_stays(bed):
     assert not registrations(bed)
 
 
-def test_another_address_is_written_down_and_the_password_stays(bed):
+def test_changing_ldap_url_updates_generated_secret_and_keeps_password(bed):
     bed.start(settings={"ldap_url": None, "base_dn": None})
     generated(bed)
     bed.run(3)
@@ -112,7 +112,7 @@ def test_another_address_is_written_down_and_the_password_stays(bed):
     assert entries(bed) == before
 
 
-def test_deleting_the_secret_makes_a_new_password(bed):
+def test_deleting_generated_secret_rotates_the_password(bed):
     generated(bed)
     bed.run(3)
     old = entries(bed)["password"]
@@ -123,7 +123,7 @@ def test_deleting_the_secret_makes_a_new_password(bed):
     assert ready(bed) == ("True", "Verified")
 
 
-def test_somebody_may_put_another_password_into_it(bed):
+def test_password_edited_in_generated_secret_is_set_in_lldap(bed):
     generated(bed)
     bed.run(3)
     data = {"password": base64.b64encode(FIRST).decode(), "host": None, "more": "bW9yZQ=="}
@@ -134,7 +134,7 @@ def test_somebody_may_put_another_password_into_it(bed):
     assert entries(bed)["more"] == "more"
 
 
-def test_under_another_key_the_password_is_the_same(bed):
+def test_changing_secret_key_copies_existing_password_to_the_new_key(bed):
     generated(bed)
     bed.run(3)
     password = entries(bed)["password"]
@@ -144,10 +144,10 @@ def test_under_another_key_the_password_is_the_same(bed):
     assert logs_in(bed, password)
 
 
-# --- Secrets of others ---------------------------------------------------------------------------
+# --- Ownership of the Secret -----------------------------------------------------------------
 
 
-def test_a_secret_of_somebody_else_is_neither_changed_nor_used(bed):
+def test_generate_neither_changes_nor_uses_secret_that_the_operator_did_not_create(bed):
     secret_with(bed, {"password": FIRST}, "login")
     theirs = secret(bed)
     generated(bed)
@@ -163,7 +163,7 @@ def test_a_secret_of_somebody_else_is_neither_changed_nor_used(bed):
     assert logs_in(bed)
 
 
-def test_no_password_goes_into_a_secret_that_another_account_uses(bed):
+def test_generate_refuses_secret_that_another_user_references(bed):
     secret_with(bed, {"password": FIRST}, "login")
     bed.user("mailer", passwordPolicy="Manage", passwordSecretRef={"name": "login"})
     generated(bed)
@@ -176,7 +176,7 @@ def test_no_password_goes_into_a_secret_that_another_account_uses(bed):
     assert bed.login("mailer", FIRST.decode()) == 200
 
 
-def test_the_secret_of_an_earlier_object_is_waited_for(bed):
+def test_recreated_user_waits_until_its_old_terminating_secret_is_gone(bed):
     generated(bed)
     bed.run(3)
     old = entries(bed)["password"]
@@ -195,7 +195,7 @@ def test_the_secret_of_an_earlier_object_is_waited_for(bed):
 
 
 @pytest.mark.parametrize("policy", ["Generate", "Manage"])
-def test_the_secret_of_an_account_that_stays_stays_for_its_next_object(bed, policy):
+def test_secret_of_retained_account_is_kept_and_reused_by_recreated_user(bed, policy):
     generated(bed, deletionPolicy="Retain")
     bed.run(3)
     bed.merge("LldapUser", "grafana", {"spec": {"passwordPolicy": policy}})
@@ -214,7 +214,7 @@ def test_the_secret_of_an_account_that_stays_stays_for_its_next_object(bed, poli
     assert secret(bed)["data"] == before["data"]
 
 
-def test_who_inherits_the_account_has_its_secret_too(bed):
+def test_user_that_takes_over_an_account_keeps_its_generated_secret(bed):
     generated(bed)
     bed.run(3)
     before = entries(bed)
@@ -227,7 +227,7 @@ def test_who_inherits_the_account_has_its_secret_too(bed):
     assert logs_in(bed)
 
 
-def test_an_account_with_rights_keeps_its_secret(bed):
+def test_deleting_user_of_privileged_account_keeps_generated_secret(bed):
     generated(bed)
     bed.run(3)
     Directory(bed).add("grafana", "lldap_password_manager")
@@ -239,7 +239,7 @@ def test_an_account_with_rights_keeps_its_secret(bed):
 
 
 @pytest.mark.parametrize("has_account", [True, False])
-def test_an_uninstall_leaves_the_secrets(bed, has_account):
+def test_deleting_the_user_crd_keeps_generated_secrets(bed, has_account):
     generated(bed)
     bed.run(3)
     if not has_account:
@@ -251,11 +251,11 @@ def test_an_uninstall_leaves_the_secrets(bed, has_account):
     assert logs_in(bed) == has_account
 
 
-# --- what may go wrong ---------------------------------------------------------------------------
+# --- Crashes and denied requests -------------------------------------------------------------
 
 
 @pytest.mark.parametrize("after", [False, True])
-def test_a_crash_at_any_call_loses_no_password(after):
+def test_generated_password_survives_operator_crash_at_any_request(after):
     for number in itertools.count(1):
         bed = Bed(**LDAP)
         generated(bed)
@@ -281,7 +281,7 @@ def test_a_crash_at_any_call_loses_no_password(after):
         ("exceeded quota: PASSWORD", "--dry-run=server"),
     ],
 )
-def test_without_the_right_the_object_says_what_is_missing(bed, words, says):
+def test_user_reports_forbidden_with_advice_when_secret_creation_is_denied(bed, words, says):
     def refuse(call):
         if call.method != "POST" or not call.path.endswith("/secrets"):
             return None
@@ -302,10 +302,10 @@ def test_without_the_right_the_object_says_what_is_missing(bed, words, says):
     assert ready(bed) == ("True", "Verified")
 
 
-# --- other policies ------------------------------------------------------------------------------
+# --- Policy changes and other special cases --------------------------------------------------
 
 
-def test_the_policy_can_change_to_and_fro(bed):
+def test_login_keeps_working_when_password_policy_changes_to_and_from_generate(bed):
     bed.secret("typed", FIRST)
     generated(bed, passwordPolicy="Manage", passwordSecretRef={"name": "typed"})
     bed.run(3)
@@ -324,7 +324,7 @@ def test_the_policy_can_change_to_and_fro(bed):
     assert logs_in(bed, FIRST.decode())
 
 
-def test_an_object_goes_although_its_secret_can_no_longer_be_written(bed):
+def test_user_deletion_finishes_when_secret_writes_are_forbidden(bed):
     generated(bed, deletionPolicy="Retain")
     bed.run(3)
     password, refused = entries(bed)["password"], status_answer(403, "Forbidden")
@@ -335,7 +335,7 @@ def test_an_object_goes_although_its_secret_can_no_longer_be_written(bed):
     assert logs_in(bed, password)
 
 
-def test_a_refused_account_gets_no_secret(bed):
+def test_no_secret_is_generated_when_account_cannot_be_created_or_adopted(bed):
     generated(bed, attributes=attributes(nothing=["1"]))
     generated(bed, "admin", "theirs")
     bed.run(3)
@@ -343,11 +343,11 @@ def test_a_refused_account_gets_no_secret(bed):
     assert not bed.admin.get(PATH)["items"]
 
 
-# --- copies --------------------------------------------------------------------------------------
+# --- Copied, shared and unusable Secrets -----------------------------------------------------
 
 
 @pytest.mark.parametrize("is_older", [False, True], ids=["with its name", "of an earlier release"])
-def test_a_copy_of_the_secret_is_neither_used_nor_changed(bed, is_older):
+def test_copy_of_generated_secret_is_neither_used_nor_changed(bed, is_older):
     generated(bed)
     bed.run(3)
     original, old = secret(bed), entries(bed)["password"]
@@ -364,7 +364,7 @@ def test_a_copy_of_the_secret_is_neither_used_nor_changed(bed, is_older):
     assert not bed.exists("Secret", "login")
 
 
-def test_the_secret_goes_with_its_account_whoever_else_names_it(bed):
+def test_generated_secret_is_deleted_with_account_even_if_another_user_references_it(bed):
     generated(bed)
     bed.run(3)
     generated(bed, "mailer", passwordPolicy="Manage")
@@ -377,7 +377,7 @@ def test_the_secret_goes_with_its_account_whoever_else_names_it(bed):
 @pytest.mark.parametrize(
     ("policy", "reason"), [("Generate", "SecretNotOwned"), ("Manage", "SecretKeyNotFound")]
 )
-def test_a_dry_run_reads_the_secret_too(bed, policy, reason):
+def test_dry_run_reports_unusable_password_secret(bed, policy, reason):
     secret_with(bed, {"other": FIRST}, "login")
     dry_run = {"lldap-operator.lukidoescode.com/dry-run": "true"}
     generated(bed, passwordPolicy=policy, annotations=dry_run)

@@ -1,4 +1,4 @@
-"""InitialOnly: one working registration for an account that we created, never another one."""
+"""Tests passwordPolicy InitialOnly, which sets a new account's password once."""
 
 import pytest
 
@@ -33,7 +33,7 @@ def initial(bed, **spec):
 
 
 @DATES
-def test_a_new_account_gets_its_password_once(whole_seconds):
+def test_initial_only_sets_password_of_new_account_once(whole_seconds):
     bed = Bed(whole_seconds=whole_seconds)
     bed.secret("pw", FIRST)
     with_password(bed, policy="InitialOnly")
@@ -45,7 +45,7 @@ def test_a_new_account_gets_its_password_once(whole_seconds):
     assert "passwordHash" not in status(bed)
 
 
-def test_a_person_changes_it_and_nothing_sets_it_again(bed):
+def test_initial_only_keeps_password_that_the_person_changed(bed):
     initial(bed)
     bed.lldap.set_password("alice", HERS)
     bed.secret("pw", SECOND)
@@ -59,7 +59,7 @@ def test_a_person_changes_it_and_nothing_sets_it_again(bed):
     assert status(bed)["passwordModifiedDate"] == password_date(bed)
 
 
-def test_an_adopted_account_keeps_its_password(bed):
+def test_initial_only_keeps_password_of_adopted_account(bed):
     Directory(bed).make_user("alice")
     bed.secret("pw", FIRST)
     with_password(bed, policy="InitialOnly")
@@ -71,11 +71,11 @@ def test_an_adopted_account_keeps_its_password(bed):
     assert bed.ready("LldapUser", "alice") == ("True", "Verified")
 
 
-# --- without a record ----------------------------------------------------------------------
+# --- A lost status or a late Secret ----------------------------------------------------------
 
 
 @DATES
-def test_a_lost_status_sets_nothing(whole_seconds):
+def test_initial_only_does_not_set_password_again_after_status_is_lost(whole_seconds):
     bed = Bed(whole_seconds=whole_seconds)
     initial(bed)
     bed.secret("pw", SECOND)
@@ -87,8 +87,8 @@ def test_a_lost_status_sets_nothing(whole_seconds):
 
 
 @DATES
-def test_a_password_set_by_a_person_before_ours_is_left_alone(whole_seconds):
-    """The Secret came late, and an administrator was faster."""
+def test_initial_only_keeps_password_set_in_lldap_before_the_secret_existed(whole_seconds):
+    """An administrator sets a password in lldap while the LldapUser waits for its Secret."""
     bed = Bed(whole_seconds=whole_seconds)
     with_password(bed, policy="InitialOnly")
     bed.run(3)
@@ -101,7 +101,7 @@ def test_a_password_set_by_a_person_before_ours_is_left_alone(whole_seconds):
     assert bed.ready("LldapUser", "alice") == ("True", "Verified")
 
 
-# --- a registration that went wrong --------------------------------------------------------
+# --- Upgrades of OPAQUE, lldap's password protocol -------------------------------------------
 
 
 def upgraded(bed):
@@ -109,8 +109,11 @@ def upgraded(bed):
     bed.run(1)
 
 
-def test_our_registration_of_the_old_version_is_made_again(bed):
-    """The server was upgraded between the two; the process ended before it saw that."""
+def test_initial_only_repeats_interrupted_registration_made_in_old_opaque_version(bed):
+    """lldap is upgraded between the two requests of a password registration.
+
+    The stored password does not work, and the operator crashes before it can notice that.
+    """
 
     def crash(_call, _forward):
         raise Crash
@@ -130,7 +133,7 @@ def test_our_registration_of_the_old_version_is_made_again(bed):
     assert bed.ready("LldapUser", "alice") == ("True", "Verified")
 
 
-def test_somebody_elses_registration_of_the_old_version_is_left_alone(bed):
+def test_initial_only_keeps_password_that_a_person_registered_in_old_opaque_version(bed):
     with_password(bed, policy="InitialOnly")
     bed.settle()
     upgraded(bed)
@@ -142,13 +145,14 @@ def test_somebody_elses_registration_of_the_old_version_is_left_alone(bed):
     assert bed.ready("LldapUser", "alice") == ("True", "Verified")
 
 
-def test_a_password_of_before_the_upgrade_is_left_alone(bed):
+def test_initial_only_keeps_password_set_before_opaque_upgrade(bed):
     initial(bed)
     upgraded(bed)
     restart_without_status(bed)
     assert registrations(bed) == 0
     assert can_log_in(bed)
     forget_the_past(bed)
-    restart_without_status(bed)  # the login has made a new record of it
+    # The login above made lldap store the password again in the new version of OPAQUE.
+    restart_without_status(bed)
     assert registrations(bed) == 0
     assert can_log_in(bed)

@@ -1,4 +1,7 @@
-"""A password works only under the private key of lldap that it was set with."""
+"""Tests how the operator reacts when lldap's private key changes.
+
+A password works only with the key that lldap had when the password was set.
+"""
 
 import base64
 
@@ -26,7 +29,7 @@ def secret(bed):
 
 @pytest.mark.parametrize("while_down", [False, True])
 @pytest.mark.parametrize("policy", ["Manage", "Generate"])
-def test_managed_passwords_are_set_again(policy, while_down):
+def test_managed_password_is_set_again_after_lldap_private_key_changes(policy, while_down):
     bed = Bed()
     if policy == "Manage":
         bed.secret("pw", FIRST)
@@ -44,7 +47,7 @@ def test_managed_passwords_are_set_again(policy, while_down):
 
 @pytest.mark.parametrize("remedy", ["a new password", "the former key"])
 @pytest.mark.parametrize("policy", ["InitialOnly", "GenerateOnce", "Ignore"])
-def test_other_users_get_one_warning_and_a_message_until_it_is_mended(policy, remedy):
+def test_user_with_unmanaged_password_reports_key_change_until_password_works_again(policy, remedy):
     bed = Bed()
     if policy != "GenerateOnce":
         bed.secret("pw", FIRST)
@@ -69,7 +72,7 @@ def test_other_users_get_one_warning_and_a_message_until_it_is_mended(policy, re
 
 
 @pytest.mark.parametrize("policy", ["InitialOnly", "GenerateOnce"])
-def test_a_password_set_under_a_key_that_no_resync_has_seen_brings_no_warning(policy):
+def test_password_set_just_after_key_change_causes_no_warning(policy):
     bed = Bed()
     if policy == "InitialOnly":
         bed.secret("pw", FIRST)
@@ -82,7 +85,7 @@ def test_a_password_set_under_a_key_that_no_resync_has_seen_brings_no_warning(po
     assert (bed.events.reasons(), can_log_in(bed, secret(bed))) == ([], True)
 
 
-def test_an_upgrade_of_the_protocol_keeps_the_passwords_and_brings_no_warning():
+def test_opaque_upgrade_keeps_passwords_and_causes_no_warning():
     bed = Bed()
     settled_user(bed, policy="InitialOnly")
     before = status(bed)["passwordServerKey"]
@@ -92,7 +95,7 @@ def test_an_upgrade_of_the_protocol_keeps_the_passwords_and_brings_no_warning():
     assert (bed.events.reasons(), can_log_in(bed)) == ([], True)
 
 
-def test_the_check_is_one_request_a_resync_for_any_number_of_users():
+def test_server_key_check_sends_one_request_per_resync_for_all_users():
     bed = Bed()
     for name in ("alice", "bob", "carol"):
         settled_user(bed, name)

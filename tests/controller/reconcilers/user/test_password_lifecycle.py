@@ -1,4 +1,4 @@
-"""The password policies, and the Secret that comes, changes and goes."""
+"""Tests that changing an LldapUser's passwordPolicy to Manage sets the password."""
 
 import pytest
 
@@ -16,7 +16,7 @@ def with_password(bed, policy):
     bed.user("alice", passwordPolicy=policy, passwordSecretRef=REFERENCE)
 
 
-def test_a_policy_that_changes_to_manage_sets_the_password(bed):
+def test_changing_policy_from_ignore_to_manage_sets_the_password(bed):
     bed.secret("pw", b"first-password")
     with_password(bed, "Ignore")
     becomes(bed, "LldapUser", "alice")

@@ -1,4 +1,4 @@
-"""Manage: lldap's password is kept equal to the Secret's."""
+"""Tests passwordPolicy Manage, which keeps the password in lldap equal to the Secret's value."""
 
 import pytest
 
@@ -25,10 +25,10 @@ from tests.support.accounts import (
 )
 from tests.support.bed import Bed
 
-# --- setting it ----------------------------------------------------------------------------
+# --- Setting the password --------------------------------------------------------------------
 
 
-def test_a_new_account_gets_its_password_and_the_record_of_it(bed):
+def test_manage_sets_password_of_new_account_and_records_secret_version_in_status(bed):
     bed.secret("pw", FIRST)
     with_password(bed)
     bed.settle()
@@ -46,10 +46,10 @@ def test_a_new_account_gets_its_password_and_the_record_of_it(bed):
     assert touching(bed) == [("PATCH", ""), ("PATCH", "/status"), ("PATCH", "/status")]
 
 
-# --- leaving it alone ----------------------------------------------------------------------
+# --- Avoiding unnecessary requests -----------------------------------------------------------
 
 
-def test_a_password_is_registered_once_whatever_is_restarted(bed):
+def test_resyncs_and_restarts_do_not_register_the_password_again(bed):
     settled_user(bed)
     date = password_date(bed)
     resync(bed, 3)
@@ -62,14 +62,14 @@ def test_a_password_is_registered_once_whatever_is_restarted(bed):
     assert secret_reads(bed) == []
 
 
-def test_a_change_of_what_was_set_before_takes_one_write_of_the_status(bed):
+def test_changing_already_managed_field_writes_status_once(bed):
     settled_user(bed, displayName="Al")
     with_password(bed, displayName="Bert")
     bed.settle()
     assert touching(bed) == [("PATCH", "/status")]
 
 
-def test_another_key_of_the_same_secret_is_another_password(bed):
+def test_changing_key_in_password_secret_ref_sets_password_from_new_key(bed):
     secret_with(bed, {"one": FIRST, "two": SECOND})
     for key, password in (("one", FIRST), ("two", SECOND)):
         with_password(bed, passwordSecretRef=reference(key=key))
@@ -93,7 +93,7 @@ def test_secrets_are_listed_and_watched_as_metadata_only(bed):
 # --- rotation ------------------------------------------------------------------------------
 
 
-def test_only_the_users_whose_value_changed_are_registered(bed):
+def test_editing_shared_secret_sets_password_only_for_user_whose_key_changed(bed):
     values = {"alice": b"value of alice", "bob": b"value of bob", "carol": b"value of carol"}
     secret_with(bed, values)
     for name in values:
@@ -108,8 +108,8 @@ def test_only_the_users_whose_value_changed_are_registered(bed):
     assert can_log_in(bed, values["alice"], "alice")
 
 
-def test_a_password_that_lldap_has_already_is_not_registered(bed):
-    """A person changed it first and then told the Secret."""
+def test_new_secret_value_is_not_registered_if_lldap_already_has_that_password(bed):
+    """A person changes the password in lldap, and then writes the same value to the Secret."""
     settled_user(bed)
     bed.lldap.set_password("alice", SECOND.decode())
     bed.secret("pw", SECOND)
@@ -122,10 +122,10 @@ def test_a_password_that_lldap_has_already_is_not_registered(bed):
     assert proofs(bed) == 0
 
 
-# --- adopted accounts ----------------------------------------------------------------------
+# --- A reinstalled lldap ---------------------------------------------------------------------
 
 
-def test_the_password_of_another_lldap_is_proved_before_it_is_set(bed):
+def test_account_is_recreated_with_its_password_after_lldap_is_reinstalled(bed):
     settled_user(bed)
     bed.lldap.reinstall()
     resync(bed)
@@ -135,11 +135,11 @@ def test_the_password_of_another_lldap_is_proved_before_it_is_set(bed):
     assert calls_of(bed, "createUser")
 
 
-# --- the record: lost, forged, or under another key -----------------------------------------
+# --- A lost or forged status -----------------------------------------------------------------
 
 
 @pytest.mark.parametrize("whole_seconds", [False, True])
-def test_a_lost_status_registers_nothing(whole_seconds):
+def test_lost_status_is_rebuilt_without_registering_the_password_again(whole_seconds):
     bed = Bed(whole_seconds=whole_seconds)
     settled_user(bed)
     before = status(bed)
@@ -150,7 +150,7 @@ def test_a_lost_status_registers_nothing(whole_seconds):
     assert {k: status(bed)[k] for k in kept} == {k: before[k] for k in kept}
 
 
-def test_a_forged_record_makes_the_operator_do_less_and_never_more(bed):
+def test_forged_password_status_causes_one_verification_and_no_registration(bed):
     settled_user(bed)
     forged = {
         **status(bed),
@@ -167,17 +167,18 @@ def test_a_forged_record_makes_the_operator_do_less_and_never_more(bed):
 # --- repair --------------------------------------------------------------------------------
 
 
-def test_a_password_changed_behind_our_back_is_repaired(bed):
+def test_password_changed_in_lldap_is_set_back_to_the_secret_value(bed):
     settled_user(bed)
     bed.lldap.set_password("alice", "something else")
     resync(bed)
     assert can_log_in(bed, FIRST)
-    assert (proofs(bed), registrations(bed)) == (2, 1)  # the second proof is the registration's
+    # The first verification finds the wrong password, and the second confirms the repair.
+    assert (proofs(bed), registrations(bed)) == (2, 1)
     assert status(bed)["passwordModifiedDate"] == password_date(bed)
     assert bed.events.reasons() == ["PasswordSet"]
 
 
-def test_reconcile_at_asks_for_a_proof_once_a_value(bed):
+def test_each_new_reconcile_at_value_verifies_the_password_once(bed):
     settled_user(bed)
     annotate(bed, "1")
     bed.settle()
@@ -195,10 +196,10 @@ def annotate(bed, value):
     bed.merge("LldapUser", "alice", {"metadata": {"annotations": {RECONCILE_AT_ANNOTATION: value}}})
 
 
-# --- dates in whole seconds: two changes may have the same one -------------------------------
+# --- With dates in whole seconds, two password changes can have the same date ----------------
 
 
-def test_a_date_in_whole_seconds_counts_after_one_more_proof():
+def test_password_date_in_whole_seconds_is_recorded_only_after_second_verification():
     bed = Bed(whole_seconds=True)
     bed.secret("pw", FIRST)
     with_password(bed)
@@ -213,7 +214,7 @@ def test_a_date_in_whole_seconds_counts_after_one_more_proof():
 
 
 @pytest.mark.parametrize("meanwhile", ["nothing", "an edit", "a restart"])
-def test_a_change_within_the_same_second_is_repaired(meanwhile):
+def test_password_changed_in_same_second_as_registration_is_set_back(meanwhile):
     bed = Bed(whole_seconds=True)
     bed.secret("pw", FIRST)
     with_password(bed)
@@ -231,14 +232,15 @@ def test_a_change_within_the_same_second_is_repaired(meanwhile):
     assert bed.ready("LldapUser", "alice") == ("True", "Verified")
 
 
-def test_a_database_from_before_a_registration_is_not_taken_for_proved():
+def test_password_is_set_again_if_older_database_is_restored_right_after_rotation():
     bed = Bed(whole_seconds=True)
     settled_user(bed)
     backup = bed.lldap.snapshot()
     bed.secret("pw", SECOND)
     bed.settle()
     assert can_log_in(bed, SECOND)
-    bed.lldap.restore(backup)  # within the second after the registration
+    # The database is restored less than a second after the new password was registered.
+    bed.lldap.restore(backup)
     bed.run(5)
     assert can_log_in(bed, SECOND)
     assert bed.ready("LldapUser", "alice") == ("True", "Verified")

@@ -1,4 +1,4 @@
-"""A first password is new to its account, and the advice on how to get one works."""
+"""Tests GenerateOnce with a reused username, and the status advice that recommends the policy."""
 
 import pytest
 
@@ -14,7 +14,7 @@ USER, ONCE = "LldapUser", {"passwordPolicy": "GenerateOnce"}
 @pytest.mark.parametrize("secret", ["alex-password", "another-name"])
 @pytest.mark.parametrize("at_first", [ONCE, {"passwordPolicy": "Ignore"}])
 @pytest.mark.parametrize("deletion", ["Retain", "Delete"])
-def test_a_namesake_does_not_get_the_password_of_a_leaver(deletion, at_first, secret):
+def test_new_account_with_reused_username_does_not_get_the_old_password(deletion, at_first, secret):
     bed = Bed(recycle_bin_seconds=86_400, deletion_delay_seconds=300)
     bed.user("alex", deletionPolicy=deletion, **ONCE)
     bed.run(3)
@@ -35,7 +35,9 @@ def test_a_namesake_does_not_get_the_password_of_a_leaver(deletion, at_first, se
     ("policy", "is_adopted"),
     [("Manage", False), ("Manage", True), ("InitialOnly", False), ("Ignore", False)],
 )
-def test_the_advice_to_use_generate_once_still_works_later(policy, is_adopted, has_dates):
+def test_status_advice_to_use_generate_once_works_when_followed_minutes_later(
+    policy, is_adopted, has_dates
+):
     bed = Bed()
     bed.lldap.hooks += [] if has_dates else [without_dates]
     if is_adopted:

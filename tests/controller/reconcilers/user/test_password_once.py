@@ -1,4 +1,8 @@
-"""GenerateOnce and the annotation reset-password-at, on each kind of date that lldap has."""
+"""Tests passwordPolicy GenerateOnce and the reset-password-at annotation.
+
+Most tests run three times, because lldap reports the date of a password change with fractions of
+a second, in whole seconds, or not at all.
+"""
 
 import base64
 import itertools
@@ -65,7 +69,7 @@ def logouts(bed):
     return sum("logout" in each for each in bed.operations())
 
 
-def test_the_first_password_is_shown_until_the_person_changes_it(bed):
+def test_first_password_secret_exists_until_the_person_changes_the_password(bed):
     apply(bed)
     assert re.fullmatch(rb"([a-z2-9]{4}-){3}[a-z2-9]{4}", generated(bed))
     assert can_log_in(bed, generated(bed))
@@ -82,7 +86,7 @@ def test_the_first_password_is_shown_until_the_person_changes_it(bed):
     assert (can_log_in(bed, HERS), bed.exists("Secret", "pw")) == (True, False)
 
 
-def test_a_change_in_the_second_of_the_first_password_is_noticed():
+def test_password_change_in_same_second_as_first_password_is_detected():
     bed = bed_with("whole seconds")
     with_password(bed, policy="GenerateOnce")
     bed.settle()
@@ -92,7 +96,7 @@ def test_a_change_in_the_second_of_the_first_password_is_noticed():
     assert state(bed) == "Changed"
 
 
-def test_deleting_the_secret_or_the_record_replaces_no_password(bed):
+def test_deleting_secret_or_password_record_keeps_the_first_password(bed):
     apply(bed)
     first = generated(bed)
     delete_secret(bed)
@@ -103,7 +107,7 @@ def test_deleting_the_secret_or_the_record_replaces_no_password(bed):
     assert (can_log_in(bed, first), bed.exists("Secret", "pw")) == (True, False)
 
 
-def test_an_adopted_account_keeps_its_password_until_a_reset(bed):
+def test_adopted_account_keeps_its_password_until_a_reset(bed):
     Directory(bed).make_user("alice")
     apply(bed, reset="in the manifest from the start")
     assert (registrations(bed), bed.exists("Secret", "pw"), state(bed)) == (0, False, "Unknown")
@@ -113,7 +117,7 @@ def test_an_adopted_account_keeps_its_password_until_a_reset(bed):
 
 
 @pytest.mark.parametrize("from_the_start", [False, True])
-def test_enabling_makes_a_new_first_password(bed, from_the_start):
+def test_enabling_disabled_user_generates_a_new_first_password(bed, from_the_start):
     apply(bed, disabled=from_the_start)
     old = b"none" if from_the_start else generated(bed)
     apply(bed, disabled=True)
@@ -124,7 +128,7 @@ def test_enabling_makes_a_new_first_password(bed, from_the_start):
     assert (bed.ready("LldapUser", "alice"), state(bed)) == (VERIFIED, "Initial")
 
 
-def test_the_password_of_generate_becomes_the_first_one(bed):
+def test_switching_from_generate_to_generate_once_keeps_password_as_first_password(bed):
     apply(bed, policy="Generate")
     password = generated(bed)
     apply(bed)
@@ -137,7 +141,7 @@ def test_the_password_of_generate_becomes_the_first_one(bed):
 # --- reset-password-at ---------------------------------------------------------------------
 
 
-def test_each_new_value_makes_a_new_password_and_ends_the_sessions(bed):
+def test_each_new_reset_annotation_value_generates_a_password_and_ends_sessions(bed):
     apply(bed)
     first = generated(bed)
     apply(bed, reset="1")
@@ -148,7 +152,7 @@ def test_each_new_value_makes_a_new_password_and_ends_the_sessions(bed):
     assert (can_log_in(bed, generated(bed)), state(bed), logouts(bed)) == (True, "Initial", 2)
 
 
-def test_removing_reverting_and_restoring_the_annotation_do_nothing(bed):
+def test_removing_or_reverting_reset_annotation_does_not_reset_the_password(bed):
     apply(bed, reset="0")
     apply(bed, reset="1")
     she_changes_it(bed)
@@ -159,7 +163,7 @@ def test_removing_reverting_and_restoring_the_annotation_do_nothing(bed):
     assert can_log_in(bed, HERS)
 
 
-def test_initial_only_sets_the_secrets_value_once_more(bed):
+def test_reset_with_initial_only_sets_password_from_secret_once(bed):
     settled_user(bed, policy="InitialOnly")
     she_changes_it(bed)
     apply(bed, policy="InitialOnly", reset="1")
@@ -170,7 +174,7 @@ def test_initial_only_sets_the_secrets_value_once_more(bed):
 
 
 @pytest.mark.parametrize("spec", [{"policy": "Ignore"}, {"policy": "Generate"}, {"disabled": True}])
-def test_a_reset_that_can_do_nothing_brings_one_warning_and_is_used_up(spec):
+def test_inapplicable_password_reset_warns_once_and_is_not_applied_later(spec):
     bed = Bed()
     apply(bed, **spec)
     apply(bed, reset="1", **spec)
@@ -179,7 +183,7 @@ def test_a_reset_that_can_do_nothing_brings_one_warning_and_is_used_up(spec):
     assert "PasswordReset" not in bed.events.reasons()
 
 
-def test_a_dry_run_names_the_reset_and_a_protected_account_refuses_it():
+def test_password_reset_is_previewed_in_dry_run_and_refused_for_protected_account():
     bed = Bed()
     apply(bed)
     first = generated(bed)
@@ -192,8 +196,8 @@ def test_a_dry_run_names_the_reset_and_a_protected_account_refuses_it():
 
 
 @pytest.mark.parametrize("dates", ["whole seconds", "no dates"])
-def test_after_a_crash_at_any_call_the_persons_own_password_stays(dates):
-    """She changes the password while the operator is down, whenever the Secret lets her in."""
+def test_password_chosen_by_person_survives_operator_crash_at_any_request(dates):
+    """Alice changes her password while the operator is down, if her first password works."""
     changes = 0
     for number in itertools.count(1):
         bed, changed = bed_with(dates), []
@@ -208,9 +212,12 @@ def test_after_a_crash_at_any_call_the_persons_own_password_stays(dates):
         crashed = crash_and_restart(bed, number, after=True, meanwhile=meanwhile)
         changes += len(changed)
         if changed:
-            resync(bed, dates == "no dates")  # Without dates, only a resync proves it again.
+            # If lldap reports no password dates, the operator notices the change only at a resync.
+            resync(bed, dates == "no dates")
             assert (can_log_in(bed, HERS), bed.exists("Secret", "pw")) == (True, False), number
-        elif not bed.exists("Secret", "pw"):  # Only without dates can the operator be in doubt.
+        elif not bed.exists("Secret", "pw"):
+            # Without password dates, the operator cannot know whether a password was set before
+            # the crash, so it warns instead of setting a password.
             assert (dates, "PasswordNotSet" in bed.events.reasons()) == ("no dates", True), number
         else:
             assert can_log_in(bed, generated(bed)), number

@@ -1,4 +1,4 @@
-"""Changes of the policy: only Manage replaces a password, and it proves first."""
+"""Tests what happens to an account's password when spec.passwordPolicy changes."""
 
 import pytest
 
@@ -34,7 +34,7 @@ def record(bed):
 
 
 @pytest.mark.parametrize(("before", "now"), OTHERS)
-def test_to_initial_only_or_ignore_registers_and_proves_nothing(bed, before, now):
+def test_switching_to_initial_only_or_ignore_neither_sets_nor_verifies_password(bed, before, now):
     settled_user(bed, policy=before)
     bed.lldap.set_password("alice", FIRST.decode())
     with_password(bed, policy=now)
@@ -49,7 +49,9 @@ def test_to_initial_only_or_ignore_registers_and_proves_nothing(bed, before, now
 
 @pytest.mark.parametrize(("hers", "registered"), [(HERS, 1), (FIRST.decode(), 0)])
 @pytest.mark.parametrize("before", ["InitialOnly", "Ignore"])
-def test_to_manage_proves_first_and_registers_only_what_differs(bed, before, hers, registered):
+def test_switching_to_manage_sets_password_only_if_it_differs_from_secret(
+    bed, before, hers, registered
+):
     settled_user(bed, policy=before)
     bed.lldap.set_password("alice", hers)
     with_password(bed, policy="Manage")
@@ -62,7 +64,7 @@ def test_to_manage_proves_first_and_registers_only_what_differs(bed, before, her
 
 
 @pytest.mark.parametrize("annotation", [PAUSED_ANNOTATION, DRY_RUN_ANNOTATION])
-def test_an_account_that_was_ignored_and_has_no_password_gets_the_first_one(bed, annotation):
+def test_switching_from_ignore_to_initial_only_sets_password_if_account_has_none(bed, annotation):
     settled_user(bed, policy="Ignore")
     assert "It has no password yet" in bed.message("LldapUser", "alice")
     with_password(bed, policy="Ignore", annotations={annotation: "true"})
@@ -76,7 +78,7 @@ def test_an_account_that_was_ignored_and_has_no_password_gets_the_first_one(bed,
     assert bed.ready("LldapUser", "alice") == ("True", "Verified")
 
 
-def test_a_first_password_that_manage_could_not_set_is_set_by_initial_only(bed):
+def test_initial_only_sets_first_password_that_manage_could_not_set(bed):
     with_password(bed, policy="Manage")
     bed.run(3)
     assert bed.ready("LldapUser", "alice") == ("False", "SecretNotFound")
@@ -86,7 +88,7 @@ def test_a_first_password_that_manage_could_not_set_is_set_by_initial_only(bed):
     assert can_log_in(bed)
 
 
-def test_an_account_that_is_made_anew_for_initial_only_has_nothing_of_manage_left(bed):
+def test_recreated_account_gets_password_after_switch_from_manage_to_initial_only(bed):
     settled_user(bed, policy="Manage")
     Directory(bed).delete_user("alice")
     with_password(bed, policy="InitialOnly")

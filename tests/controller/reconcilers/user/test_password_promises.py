@@ -1,4 +1,8 @@
-"""A person's password is never replaced unasked, and what cannot be done is said."""
+"""Tests that upgrades, restores and old reset requests do not replace a person's password.
+
+The tests also check the warnings, advice and dry-run messages about passwords. In test names,
+"old lldap" is a version that does not report when a password was changed.
+"""
 
 import base64
 
@@ -49,7 +53,7 @@ def without_dates():
 
 
 def upgrade_lldap(bed):
-    """lldap's migration gives every password the date of the upgrade."""
+    """Simulate the lldap upgrade that gives every password the date of the upgrade."""
     bed.clock.advance(10)
     with bed.lldap.database() as store:
         for row in store.state.users.rows.values():
@@ -70,10 +74,10 @@ def allow_secrets(bed):
     resync(bed)
 
 
-# --- lldap without dates, and its upgrade ----------------------------------------------------
+# --- An lldap that reports no password dates, and its upgrade --------------------------------
 
 
-def test_without_dates_a_late_first_password_leaves_the_persons_own():
+def test_delayed_first_password_does_not_replace_chosen_password_on_old_lldap():
     bed = without_dates()
     forbid_secrets(bed)
     once(bed)
@@ -90,7 +94,7 @@ def test_without_dates_a_late_first_password_leaves_the_persons_own():
     ("policy", "state"),
     [("InitialOnly", "Unknown"), ("Ignore", "Unknown"), ("GenerateOnce", "Initial")],
 )
-def test_an_upgrade_of_lldap_changes_no_password(policy, state):
+def test_lldap_upgrade_that_adds_password_dates_changes_no_password(policy, state):
     bed = without_dates()
     if policy == "InitialOnly":
         bed.secret("pw", FIRST)
@@ -103,7 +107,7 @@ def test_an_upgrade_of_lldap_changes_no_password(policy, state):
     assert warnings(bed) == []
 
 
-def test_a_user_that_waits_for_its_secret_during_the_upgrade_is_told():
+def test_user_waiting_for_secret_during_lldap_upgrade_warns_password_not_set():
     bed = without_dates()
     with_password(bed, policy="InitialOnly")
     bed.run(2)
@@ -111,11 +115,11 @@ def test_a_user_that_waits_for_its_secret_during_the_upgrade_is_told():
     assert (status(bed)["passwordState"], "PasswordNotSet" in warnings(bed)) == ("Unknown", True)
 
 
-# --- lldap's key -----------------------------------------------------------------------------
+# --- Changes of lldap's private key ----------------------------------------------------------
 
 
 @pytest.mark.parametrize("is_adopted", [False, True])
-def test_a_restore_of_the_objects_does_not_forget_a_changed_key(is_adopted):
+def test_changed_lldap_key_is_still_reported_after_objects_are_restored(is_adopted):
     bed = Bed()
     if is_adopted:
         Directory(bed).make_user("alice")
@@ -129,7 +133,7 @@ def test_a_restore_of_the_objects_does_not_forget_a_changed_key(is_adopted):
     assert status(bed)["passwordState"] == "Unknown"
 
 
-def test_a_restore_with_the_wrong_key_keeps_the_first_password():
+def test_restore_with_wrong_lldap_key_keeps_the_first_password():
     bed = once(Bed())
     first = generated(bed)
     backups.restore(bed)
@@ -143,7 +147,7 @@ def test_a_restore_with_the_wrong_key_keeps_the_first_password():
     assert status(bed)["passwordState"] == "Initial"
 
 
-def test_a_proof_under_a_key_that_no_resync_has_seen_deletes_no_secret():
+def test_password_verification_just_after_lldap_key_change_keeps_the_secret():
     bed = once(Bed())
     first = generated(bed)
     bed.lldap.change_key()
@@ -155,7 +159,7 @@ def test_a_proof_under_a_key_that_no_resync_has_seen_deletes_no_secret():
 
 
 @pytest.mark.parametrize("obstacle", ["a foreign Secret", "no permission"])
-def test_a_reset_that_cannot_work_is_reported_early_and_can_be_withdrawn(obstacle):
+def test_reset_blocked_by_unwritable_secret_is_reported_and_can_be_withdrawn(obstacle):
     bed, reason = Bed(), "SecretNotOwned" if obstacle == "a foreign Secret" else "Forbidden"
     settled_user(bed, policy="InitialOnly")
     she_changes_it(bed)
@@ -175,7 +179,7 @@ def test_a_reset_that_cannot_work_is_reported_early_and_can_be_withdrawn(obstacl
     assert (can_log_in(bed, HERS), bed.exists("Secret", "pw")) == (True, False)
 
 
-def test_going_back_to_a_value_that_was_ignored_resets_nothing():
+def test_reverting_reset_annotation_to_earlier_ignored_value_keeps_the_password():
     bed = Bed()
     bed.user("alice", annotations={RESET_PASSWORD_ANNOTATION: "1"})
     bed.run(2)
@@ -186,7 +190,7 @@ def test_going_back_to_a_value_that_was_ignored_resets_nothing():
     assert can_log_in(bed, HERS)
 
 
-def test_a_value_that_git_keeps_putting_back_never_counts_as_new():
+def test_reset_annotation_value_reapplied_from_git_never_resets_the_password():
     bed = once(Bed(), annotations={RESET_PASSWORD_ANNOTATION: "in Git"})
     assert (status(bed)["passwordResetAt"], warnings(bed)) == ("in Git", [])
     for number in range(10):
@@ -197,7 +201,7 @@ def test_a_value_that_git_keeps_putting_back_never_counts_as_new():
         assert can_log_in(bed, HERS), number
 
 
-def test_a_value_that_is_used_again_is_not_shown_as_done():
+def test_reused_reset_annotation_value_is_ignored_with_a_warning():
     bed = once(Bed())
     annotate(bed, "true")
     assert status(bed)["passwordResetAt"] == "true"
@@ -211,7 +215,7 @@ def test_a_value_that_is_used_again_is_not_shown_as_done():
     assert "its value was used before" in message(bed)
 
 
-def test_a_restored_object_shows_its_reset_as_done():
+def test_user_restored_from_backup_shows_completed_reset_in_status():
     bed = once(Bed())
     annotate(bed, "1")
     backups.restore(bed)
@@ -220,7 +224,7 @@ def test_a_restored_object_shows_its_reset_as_done():
     assert (status(bed)["passwordResetAt"], warnings(bed)) == ("1", [])
 
 
-def test_a_value_that_comes_with_a_restore_from_the_bin_is_not_shown_as_done():
+def test_reset_annotation_is_ignored_when_account_is_restored_from_recycle_bin():
     bed = Bed(deletion_delay_seconds=10, recycle_bin_seconds=86_400)
     settled_user(bed, policy="InitialOnly")
     bed.delete("LldapUser", "alice")
@@ -231,7 +235,7 @@ def test_a_value_that_comes_with_a_restore_from_the_bin_is_not_shown_as_done():
 
 
 @pytest.mark.parametrize("later_value", ["leak", None])
-def test_an_older_database_that_undoes_a_reset_brings_a_warning(later_value):
+def test_restoring_lldap_database_from_before_a_reset_warns_reset_undone(later_value):
     bed = once(Bed())
     she_changes_it(bed)
     backup = bed.lldap.snapshot()
@@ -245,7 +249,7 @@ def test_an_older_database_that_undoes_a_reset_brings_a_warning(later_value):
 
 
 @pytest.mark.parametrize("policy", ["Manage", "InitialOnly"])
-def test_an_account_that_is_enabled_and_retained_in_one_step_is_enabled(policy):
+def test_retained_account_is_enabled_when_user_is_enabled_and_deleted_together(policy):
     bed = Bed()
     settled_user(bed, policy=policy, deletionPolicy="Retain")
     address = Directory(bed).user("alice").columns["mail"]
@@ -253,7 +257,8 @@ def test_an_account_that_is_enabled_and_retained_in_one_step_is_enabled(policy):
         bed.run(2)
         bed.merge("LldapUser", "alice", {"spec": {"disabled": disabled}})
     bed.delete("LldapUser", "alice")
-    bed.start()  # The new process has not seen the edit alone.
+    # After the restart, the operator sees the spec edit and the deletion in the same reconcile.
+    bed.start()
     bed.run(2)
     assert not bed.exists("LldapUser", "alice")
     assert Directory(bed).user("alice").columns["mail"] == address
@@ -265,7 +270,7 @@ def test_an_account_that_is_enabled_and_retained_in_one_step_is_enabled(policy):
 
 
 @pytest.mark.parametrize("value", [b"an edit", b""])
-def test_an_edited_secret_is_not_deleted_without_a_warning(value):
+def test_edited_first_password_secret_is_deleted_with_a_warning(value):
     bed = once(Bed())
     first = generated(bed)
     bed.merge("Secret", "pw", {"data": {"password": base64.b64encode(value).decode()}})
@@ -275,7 +280,7 @@ def test_an_edited_secret_is_not_deleted_without_a_warning(value):
 
 
 @pytest.mark.parametrize("is_edited", [True, False])
-def test_without_dates_a_failed_test_after_a_restore_shows_no_change(is_edited):
+def test_password_state_is_unknown_if_restored_secret_fails_login_on_old_lldap(is_edited):
     bed = once(without_dates())
     if is_edited:
         bed.merge("Secret", "pw", {"data": {"password": base64.b64encode(b"an edit").decode()}})
@@ -288,7 +293,7 @@ def test_without_dates_a_failed_test_after_a_restore_shows_no_change(is_edited):
     assert status(bed)["passwordState"] == "Unknown"
 
 
-def test_a_missing_secret_mentions_generate_once():
+def test_message_for_missing_secret_suggests_generate_once():
     bed = Bed()
     with_password(bed)
     bed.settle()
@@ -296,7 +301,7 @@ def test_a_missing_secret_mentions_generate_once():
 
 
 @pytest.mark.parametrize("has_dates", [True, False])
-def test_a_dry_run_names_what_becomes_of_the_secret(has_dates):
+def test_dry_run_previews_update_move_and_deletion_of_generated_secret(has_dates):
     bed = once(Bed() if has_dates else without_dates())
     first = generated(bed)
 
@@ -327,7 +332,7 @@ def test_a_dry_run_names_what_becomes_of_the_secret(has_dates):
         ("GenerateOnce", "the account was disabled. If a reset is still needed"),
     ],
 )
-def test_the_advice_on_an_ignored_reset_fits_the_account_as_it_is_now(policy, advice):
+def test_advice_for_ignored_reset_changes_after_account_is_enabled(policy, advice):
     bed = Bed()
     bed.user("alice", passwordPolicy=policy, disabled=True)
     bed.run(2)
@@ -338,7 +343,7 @@ def test_the_advice_on_an_ignored_reset_fits_the_account_as_it_is_now(policy, ad
     assert advice in message(bed)
 
 
-def test_a_dry_run_says_after_its_changes_why_a_reset_would_be_ignored():
+def test_dry_run_lists_changes_before_explaining_why_reset_would_be_ignored():
     bed = Bed()
     bed.group("family")
     with_password(bed, policy="Generate")
@@ -353,7 +358,7 @@ def test_a_dry_run_says_after_its_changes_why_a_reset_would_be_ignored():
     assert warnings(bed) == ["ResetIgnored"]
 
 
-def test_the_text_of_a_warning_crowds_no_change_out_of_a_dry_run():
+def test_long_dry_run_message_drops_warning_text_to_list_all_changes():
     bed, names = Bed(), [letter * 63 for letter in "ab"]
     for name in names:
         bed.group(name)
@@ -366,7 +371,7 @@ def test_the_text_of_a_warning_crowds_no_change_out_of_a_dry_run():
     assert all(f"add alice to {name}" in message(bed) for name in names)
 
 
-def test_the_dry_run_of_an_edited_secret_does_not_call_the_first_password_dead():
+def test_dry_run_previews_deletion_and_warning_for_edited_secret():
     bed = once(Bed())
     first = generated(bed)
     annotate(bed, "true", DRY_RUN_ANNOTATION)
@@ -379,7 +384,7 @@ def test_the_dry_run_of_an_edited_secret_does_not_call_the_first_password_dead()
 
 
 @pytest.mark.parametrize("cause", ["enabled", "Secret deleted", "changed in lldap"])
-def test_a_dry_run_says_whether_generate_makes_a_new_password(cause):
+def test_dry_run_predicts_whether_generate_policy_creates_a_new_password(cause):
     bed = Bed()
     with_password(bed, policy="Generate")
     bed.run(2)
@@ -398,7 +403,7 @@ def test_a_dry_run_says_whether_generate_makes_a_new_password(cause):
     assert is_announced == (generated(bed) != first) == (cause != "changed in lldap")
 
 
-def test_the_advice_for_an_ignored_reset_fits_the_present_policy():
+def test_advice_for_ignored_reset_changes_after_password_policy_changes():
     bed = Bed()
     bed.user("alice", passwordPolicy="Ignore")
     bed.run(2)
@@ -413,7 +418,7 @@ def test_the_advice_for_an_ignored_reset_fits_the_present_policy():
 
 
 @pytest.mark.parametrize("policy", ["Manage", "Generate"])
-def test_the_advice_to_use_the_secret_says_how_the_advice_ends(policy):
+def test_advice_for_ignored_reset_disappears_when_annotation_is_removed(policy):
     bed = Bed()
     if policy == "Manage":
         bed.secret("pw", HERS)

@@ -1,4 +1,4 @@
-"""Which values of a Secret are passwords, and where a Secret is looked for."""
+"""Tests which Secret values are accepted as passwords, and how the Secret is read."""
 
 import pytest
 
@@ -24,7 +24,7 @@ from tests.support.bed import CALL_SECONDS
     [b"p" * 4096, "pässwörd ❄".encode(), b"\x00\x01 text  \t too"],
     ids=["4,096 bytes", "not ASCII", "blanks and control characters"],
 )
-def test_the_exact_bytes_of_the_key_are_the_password(bed, value):
+def test_password_is_the_exact_bytes_of_the_secret_value(bed, value):
     bed.secret("pw", value)
     with_password(bed)
     bed.settle()
@@ -42,7 +42,7 @@ REJECTED = {
 
 @pytest.mark.parametrize("case", REJECTED)
 @pytest.mark.parametrize("there", [False, True], ids=["new", "there"])
-def test_a_value_that_nobody_can_type_is_not_registered(bed, case, there):
+def test_empty_oversized_or_non_utf8_password_is_rejected(bed, case, there):
     if there:
         settled_user(bed)
     value, words = REJECTED[case]
@@ -62,7 +62,7 @@ def test_a_value_that_nobody_can_type_is_not_registered(bed, case, there):
     assert can_log_in(bed, b"the right one")
 
 
-def test_a_secret_that_goes_takes_no_password_with_it(bed):
+def test_deleting_secret_reports_secret_not_found_and_keeps_the_password(bed):
     settled_user(bed)
     delete_secret(bed)
     bed.settle()
@@ -77,7 +77,7 @@ def test_a_secret_that_goes_takes_no_password_with_it(bed):
         (b"12345678", []),
     ],
 )
-def test_an_odd_password_is_set_with_a_warning_event(bed, value, odd):
+def test_password_that_is_short_or_ends_in_newline_is_set_with_a_warning(bed, value, odd):
     bed.secret("pw", value)
     with_password(bed)
     bed.settle()
@@ -90,10 +90,10 @@ def test_an_odd_password_is_set_with_a_warning_event(bed, value, odd):
         assert words in note
 
 
-# --- where it is looked for ----------------------------------------------------------------
+# --- Reading the Secret ----------------------------------------------------------------------
 
 
-def test_a_secret_is_read_in_the_objects_own_namespace_alone(bed):
+def test_password_secret_is_read_only_from_the_namespace_of_the_user(bed):
     bed.secret("pw", FIRST)
     bed.secret("pw", b"the value of team-b", "team-b")
     spec = {"passwordPolicy": "Manage", "passwordSecretRef": reference()}
@@ -103,7 +103,7 @@ def test_a_secret_is_read_in_the_objects_own_namespace_alone(bed):
     assert secret_reads(bed) == ["team-b/secrets/pw"]
 
 
-def test_no_name_leaves_its_place_in_the_path(bed):
+def test_secret_name_with_path_traversal_is_not_found(bed):
     transport = InProcessTransport(bed.api)
     kube = Kube(RestClient(transport, call_seconds=CALL_SECONDS))
     with pytest.raises(Exception, match="not found"):
@@ -111,8 +111,8 @@ def test_no_name_leaves_its_place_in_the_path(bed):
 
 
 @pytest.mark.parametrize("code", [403, 404, 500])
-def test_a_secret_that_cannot_be_read_now_is_read_later(bed, code):
-    """A 404 that is no Status comes from something in between: it says nothing of the Secret."""
+def test_failed_secret_read_is_retried_and_not_reported_as_secret_not_found(bed, code):
+    """A 404 without a Status body comes from a proxy and does not mean that the Secret is gone."""
     settled_user(bed)
     bed.secret("pw", b"the next password")
     undisturbed = bed.api_transport.before

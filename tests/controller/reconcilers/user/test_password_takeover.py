@@ -1,4 +1,4 @@
-"""An account that was taken over joins no group while its former holder's password works."""
+"""Tests that an adopted account joins no group while its previous owner's password works."""
 
 import pytest
 
@@ -15,7 +15,11 @@ def groups(bed):
 
 @pytest.fixture
 def asked(bed):
-    """Each source asks for one group. The account is in `inner` from before."""
+    """Adopt an account whose password Secret is missing, and request three groups for it.
+
+    spec.groups requests `named`, and an explicit LldapMembership requests `written`. The group
+    `outer` includes `inner`, of which the account is already a member.
+    """
     Directory(bed).make_user("alice")
     for name in ("named", "written", "inner"):
         bed.group(name)
@@ -30,7 +34,7 @@ def asked(bed):
     return bed
 
 
-def test_every_source_waits_for_the_new_password_and_is_woken_by_it(asked):
+def test_adopted_account_joins_new_groups_only_after_its_password_is_replaced(asked):
     assert asked.ready("LldapUser", "alice") == ("False", "SecretNotFound")
     assert (groups(asked), Directory(asked).members("inner")) == (set(), {"alice"})
     asked.secret("pw", FIRST)
@@ -38,7 +42,7 @@ def test_every_source_waits_for_the_new_password_and_is_woken_by_it(asked):
     assert (groups(asked), can_log_in(asked, FORMER)) == ({"named", "written", "outer"}, False)
 
 
-def test_a_refused_address_holds_up_the_groups_but_not_the_new_password(asked):
+def test_email_conflict_delays_groups_of_adopted_account_but_not_its_new_password(asked):
     Directory(asked).make_user("bob")
     asked.secret("pw", FIRST)
     with_password(asked, groups=["named"], email="bob@by-hand.example")
@@ -46,13 +50,14 @@ def test_a_refused_address_holds_up_the_groups_but_not_the_new_password(asked):
     assert asked.ready("LldapUser", "alice") == ("False", "EmailConflict")
     assert (can_log_in(asked, FIRST), can_log_in(asked, FORMER)) == (True, False)
     assert groups(asked) == set()
-    asked.lldap.set_password("alice", FORMER.decode())  # as by "Forgot password"
+    # The previous owner still has the account's e-mail address, and uses "Forgot password".
+    asked.lldap.set_password("alice", FORMER.decode())
     with_password(asked, groups=["named"], email="alice@example.org")
     asked.settle()
     assert (groups(asked), can_log_in(asked, FORMER)) == ({"named", "written", "outer"}, False)
 
 
-def test_removing_the_record_does_not_end_the_wait(bed):
+def test_adopted_account_without_password_record_joins_no_group_before_new_password(bed):
     bed.group("named")
     bed.user("alice", deletionPolicy="Retain")
     bed.settle()
@@ -64,7 +69,7 @@ def test_removing_the_record_does_not_end_the_wait(bed):
     assert Directory(bed).members("named") == set()
 
 
-def test_a_new_account_has_no_former_holder_and_does_not_wait(bed):
+def test_new_account_joins_groups_before_its_password_is_set(bed):
     bed.group("named")
     with_password(bed, groups=["named"])
     bed.settle()
@@ -73,8 +78,10 @@ def test_a_new_account_has_no_former_holder_and_does_not_wait(bed):
 
 
 @pytest.mark.parametrize("annotation", ["paused", "dry-run"])
-def test_suspending_the_user_does_not_let_an_including_group_add_the_account(asked, annotation):
-    """The former holder's password still works, so the account has to go on waiting."""
+def test_include_groups_waits_for_new_password_while_user_is_paused_or_in_dry_run(
+    asked, annotation
+):
+    """The previous owner's password still works, so the account must not join `outer` yet."""
     asked.annotate("LldapUser", "alice", annotation)
     asked.annotate("LldapGroup", "outer", "reconcile-at", "now")
     asked.settle()

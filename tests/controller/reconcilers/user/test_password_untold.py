@@ -1,4 +1,4 @@
-"""Passwords on an lldap before 0.6.3, which does not tell when one was changed."""
+"""Tests passwords on lldap before 0.6.3, which does not report when a password was changed."""
 
 import pytest
 
@@ -47,7 +47,7 @@ def test_initial_only_sets_the_password_of_a_new_account_once(bed):
     assert registrations(bed) == proofs(bed) == 0
 
 
-def test_initial_only_without_a_record_leaves_the_password_and_says_so(bed):
+def test_initial_only_keeps_password_and_warns_when_password_record_is_lost(bed):
     settled_user(bed, policy="InitialOnly")
     bed.lldap.set_password("alice", HERS)
     remove_record(bed)
@@ -56,14 +56,14 @@ def test_initial_only_without_a_record_leaves_the_password_and_says_so(bed):
     assert bed.events.reasons() == ["PasswordNotSet"]
 
 
-def test_a_lost_status_brings_no_warning_about_a_password_that_was_set(bed):
+def test_lost_status_causes_no_warning_when_first_password_was_already_set(bed):
     settled_user(bed, policy="InitialOnly")
     restart_without_status(bed)
     assert (bed.events.reasons(), registrations(bed)) == ([], 0)
 
 
 @pytest.mark.parametrize("policy", ["InitialOnly", "GenerateOnce"])
-def test_after_ignore_no_first_password_is_set_and_a_warning_says_why(bed, policy):
+def test_switching_from_ignore_warns_instead_of_setting_a_first_password(bed, policy):
     settled_user(bed, policy="Ignore")
     if policy == "GenerateOnce":
         delete_secret(bed)
@@ -75,7 +75,7 @@ def test_after_ignore_no_first_password_is_set_and_a_warning_says_why(bed, polic
     assert "lldap reset-password alice" in bed.message("LldapUser", "alice")
 
 
-def test_a_transfer_whose_first_reconcile_fails_keeps_the_persons_password(bed):
+def test_account_hand_over_keeps_password_when_first_reconcile_fails(bed):
     settled_user(bed, policy="InitialOnly")
     bed.lldap.set_password("alice", HERS)
     bed.user("bob")
@@ -90,7 +90,7 @@ def test_a_transfer_whose_first_reconcile_fails_keeps_the_persons_password(bed):
     assert can_log_in(bed, HERS.encode())
 
 
-def test_a_first_password_that_lldap_refuses_once_is_sent_again(bed):
+def test_first_password_is_sent_again_after_lldap_refuses_it_once(bed):
     bed.lldap.hooks.append(on(REGISTER_FINISH, answer(Response.of_text(400, ""))))
     bed.secret("pw", FIRST)
     with_password(bed, policy="InitialOnly")
@@ -98,7 +98,7 @@ def test_a_first_password_that_lldap_refuses_once_is_sent_again(bed):
     assert (can_log_in(bed), registrations(bed)) == (True, 2)
 
 
-def test_manage_repairs_a_changed_password_at_the_resync(bed):
+def test_manage_policy_restores_changed_password_at_next_resync(bed):
     settled_user(bed)
     bed.lldap.set_password("alice", HERS)
     resync(bed)
@@ -107,7 +107,7 @@ def test_manage_repairs_a_changed_password_at_the_resync(bed):
     assert bed.ready("LldapUser", "alice") == ("True", "Verified")
 
 
-def test_manage_proves_a_password_once_in_a_resync_and_not_at_the_start(bed):
+def test_manage_policy_verifies_password_once_per_resync_and_not_at_startup(bed):
     settled_user(bed)
     bed.start()
     bed.run(10)
@@ -120,7 +120,7 @@ def test_manage_proves_a_password_once_in_a_resync_and_not_at_the_start(bed):
     assert registrations(bed) == 0
 
 
-def test_a_disabled_account_stays_ready_while_each_resync_replaces_its_password(bed):
+def test_disabled_user_stays_ready_while_resync_replaces_its_password(bed):
     bed.user("alice", disabled=True)
     bed.run(2)
     bed.lldap.set_password("alice", HERS)
@@ -130,7 +130,7 @@ def test_a_disabled_account_stays_ready_while_each_resync_replaces_its_password(
     assert (bed.ready("LldapUser", "alice"), bed.api_writes()) == (("True", "Disabled"), [])
 
 
-def test_a_first_password_that_an_earlier_release_set_in_a_rollback_counts_as_set(bed):
+def test_first_password_set_by_older_release_during_rollback_is_not_set_again(bed):
     with_password(bed, policy="InitialOnly")
     bed.settle()
     assert bed.ready("LldapUser", "alice") == ("False", "SecretNotFound")

@@ -1,4 +1,4 @@
-"""Two versions of OPAQUE: whatever the server speaks, Ready means that the person can log in."""
+"""Tests that a Ready user can log in with either version of OPAQUE, lldap's password protocol."""
 
 import pytest
 
@@ -33,8 +33,10 @@ def speaking(version):
 
 @pytest.mark.parametrize("made_in", list(Version), ids=lambda version: f"made in {version.name}")
 @pytest.mark.parametrize("spoken", list(Version), ids=lambda version: f"spoken {version.name}")
-def test_each_row_of_the_table_ends_with_a_password_that_works(made_in, spoken):
-    """Somebody registered the Secret's password, in the right version or not."""
+def test_password_is_registered_again_only_if_its_opaque_version_differs_from_server(
+    made_in, spoken
+):
+    """The account already has the Secret's password, registered with OPAQUE version `made_in`."""
     bed = speaking(spoken)
     with bed.lldap.database() as store:
         store.create_user("alice", "alice@example.org")
@@ -50,8 +52,8 @@ def test_each_row_of_the_table_ends_with_a_password_that_works(made_in, spoken):
 @pytest.mark.slow
 @pytest.mark.parametrize("policy", ["Manage", "InitialOnly"])
 @pytest.mark.parametrize("number", range(1, 16))
-def test_an_upgrade_at_any_call_never_ends_ready_with_a_password_that_fails(bed, number, policy):
-    """Two users, so that what was found for the first meets the second."""
+def test_ready_user_can_log_in_after_opaque_upgrade_at_any_request(bed, number, policy):
+    """With two users, the OPAQUE version detected for the first is reused for the second."""
     bed.secret("pw", FIRST)
     bed.settle()
     calls = 0
@@ -66,13 +68,15 @@ def test_an_upgrade_at_any_call_never_ends_ready_with_a_password_that_fails(bed,
     bed.lldap.hooks.append(hook)
     for name in ("alice", "bob"):
         with_password(bed, name, policy)
-    tried = set()  # A login is costly, and without a call in between it ends the same way.
+    # Logins are slow, so repeat a login only after the operator has sent another request.
+    tried = set()
     for _ in range(20):
         bed.step()
         for name in ("alice", "bob"):
             if bed.ready("LldapUser", name)[0] == "True" and (name, calls) not in tried:
                 tried.add((name, calls))
-                # A login would heal an old record of the server: the proof does not.
+                # A login converts a password stored in the old OPAQUE version, which the
+                # operator's verification does not do. So undo the login's effect on lldap.
                 assert logs_in_untouched(bed, name)
     bed.lldap.hooks.clear()
     bed.run(5)
@@ -90,7 +94,7 @@ def logs_in_untouched(bed, name):
 
 
 @pytest.mark.parametrize("version", list(Version), ids=lambda version: version.name)
-def test_a_server_that_speaks_neither_version_stops_passwords_only(version):
+def test_unsupported_opaque_version_blocks_only_password_changes(version):
     bed = speaking(version)
     settled_user(bed, "settled")
     bed.lldap.hooks.append(neither)
@@ -117,7 +121,7 @@ def test_a_server_that_speaks_neither_version_stops_passwords_only(version):
 
 
 def neither(call, forward):
-    """Every proof fails: another version's answer looks the same."""
+    """Make every password verification fail, as an unknown version of OPAQUE would."""
     response = forward(call)
     if "/login/start" not in call.path:
         return response
@@ -131,7 +135,7 @@ GARBLED = {
 
 
 @pytest.mark.parametrize("case", GARBLED)
-def test_an_answer_that_is_none_of_the_protocol_sends_no_finish(bed, case):
+def test_malformed_registration_response_aborts_registration_and_keeps_old_password(bed, case):
     settled_user(bed)
     forget_the_past(bed)
     before = status(bed)["passwordHash"]

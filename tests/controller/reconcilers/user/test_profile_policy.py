@@ -1,4 +1,4 @@
-"""With profilePolicy InitialOnly, the profile is the person's."""
+"""Tests profilePolicy InitialOnly, which lets people edit their own profile in lldap."""
 
 import pytest
 
@@ -29,7 +29,7 @@ def values(bed):
     )
 
 
-def test_the_persons_edits_stay_while_the_address_and_the_admins_attribute_are_set_back(bed):
+def test_initial_only_keeps_profile_edits_but_reverts_email_and_read_only_attribute(bed):
     bed.user("bob", **FULL, **OWN)
     bed.settle()
     assert values(bed) == ("Bob", "old", "1")
@@ -45,7 +45,7 @@ def test_the_persons_edits_stay_while_the_address_and_the_admins_attribute_are_s
     assert warnings(bed, "FieldIgnored") == []
 
 
-def test_an_adoption_sets_nothing_of_the_profile(bed):
+def test_initial_only_leaves_profile_of_adopted_account_unchanged(bed):
     Directory(bed).make_user("bob")
     bed.user("bob", **FULL, **OWN)
     bed.run(30, step=10)
@@ -53,7 +53,7 @@ def test_an_adoption_sets_nothing_of_the_profile(bed):
 
 
 @pytest.mark.parametrize("way", ["edit", "restore", "successor"])
-def test_values_that_leave_the_spec_together_with_manage_are_not_cleared(bed, way):
+def test_profile_fields_dropped_while_switching_to_initial_only_are_not_cleared(bed, way):
     bed.user("bob", **FULL)
     bed.settle()
     name = "robert" if way == "successor" else "bob"
@@ -69,7 +69,7 @@ def test_values_that_leave_the_spec_together_with_manage_are_not_cleared(bed, wa
     assert status(bed, name)["managed"] == ["email"]
 
 
-def test_an_edit_of_the_file_is_reported_as_having_no_effect(bed):
+def test_editing_display_name_under_initial_only_is_reported_as_having_no_effect(bed):
     planning.apply(bed, [manifestfiles.user("bob", displayName="Bob", **OWN)])
     edited = [manifestfiles.user("bob", displayName="Robert", **OWN)]
     assert "no effect on displayName" in planning.plan(bed, edited)[1]

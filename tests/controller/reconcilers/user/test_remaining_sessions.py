@@ -1,4 +1,4 @@
-"""If lldap cannot end an account's sessions, the work goes on and a Warning says so."""
+"""Tests that the operator continues with a warning when MFA prevents it from ending sessions."""
 
 import orjson
 import pytest
@@ -33,7 +33,7 @@ def enrolled_admin(**options):
 
 
 @pytest.mark.parametrize("whole_seconds", [False, True])
-def test_a_disabled_user_says_so_until_it_is_enabled(whole_seconds):
+def test_disabled_user_with_mfa_reports_remaining_sessions_until_enabled(whole_seconds):
     bed = enrolled_admin(whole_seconds=whole_seconds)
     password = password_in(bed, "bob-password")
     bed.user("bob", disabled=True)
@@ -50,7 +50,7 @@ def test_a_disabled_user_says_so_until_it_is_enabled(whole_seconds):
     assert "sessions" not in bed.message(USER, "bob")
 
 
-def test_a_reset_and_a_demotion_are_done():
+def test_password_reset_and_admin_removal_finish_with_warning_when_sessions_remain():
     bed = enrolled_admin()
     bed.annotate(USER, "bob", RESET_PASSWORD_ANNOTATION, "1")
     bed.run(3)
@@ -63,7 +63,7 @@ def test_a_reset_and_a_demotion_are_done():
 
 
 @pytest.mark.parametrize("seconds", [0, 100])
-def test_a_deletion_is_done(seconds):
+def test_account_is_deleted_with_warning_when_sessions_cannot_be_ended(seconds):
     bed = enrolled_admin(recycle_bin_seconds=seconds)
     bed.delete(USER, "bob")
     bed.run(200, step=10)
@@ -71,7 +71,7 @@ def test_a_deletion_is_done(seconds):
     assert "not ended" in warnings(bed, "SessionsRemain")[-1]
 
 
-def test_purge_is_done():
+def test_purge_deletes_account_and_reports_that_sessions_were_not_ended():
     bed = enrolled_admin(recycle_bin_seconds=1000, deletion_delay_seconds=300)
     bed.delete(USER, "bob")
     bed.run(3)
@@ -79,7 +79,7 @@ def test_purge_is_done():
     assert (code, "not ended" in said, has_account(bed, "bob")) == (0, True, False)
 
 
-def test_a_second_factor_of_the_operator_is_named():
+def test_status_advises_mfa_exemption_when_operator_login_needs_second_factor():
     bed = Bed()
     bed.lldap.hooks.append(second_factor_of("admin"))
     bed.user("bob")

@@ -1,4 +1,7 @@
-"""A generated Secret lives as long as its account; test_deletion_table has the deletions."""
+"""Tests that a generated Secret follows its account through restores, rotations and renames.
+
+test_deletion_table.py tests the effect of each deletionPolicy on the Secret.
+"""
 
 import pytest
 
@@ -20,7 +23,7 @@ def password(bed):
 
 
 @pytest.mark.usefixtures("password")
-def test_a_secret_that_a_person_took_over_is_not_deleted_with_the_account(bed):
+def test_generated_secret_replaced_by_a_person_is_not_deleted_with_the_account(bed):
     bed.merge("LldapUser", "forum", {"spec": {"passwordPolicy": "Manage"}})
     bed.secret("login", "chosen by a person")
     bed.until(lambda: bed.login("forum", "chosen by a person") == 200)
@@ -30,7 +33,7 @@ def test_a_secret_that_a_person_took_over_is_not_deleted_with_the_account(bed):
     assert password_in(bed, "login") == "chosen by a person"
 
 
-def test_a_restored_secret_keeps_its_password_and_still_goes_with_the_account(bed, password):
+def test_restored_secret_keeps_its_password_and_is_deleted_with_the_account(bed, password):
     bed.stop()
     restore(bed)
     bed.start()
@@ -41,7 +44,7 @@ def test_a_restored_secret_keeps_its_password_and_still_goes_with_the_account(be
     assert not bed.exists("Secret", "login")
 
 
-def test_a_rotated_secret_has_the_labels_and_annotations_of_the_template(bed, password):
+def test_rotated_secret_has_labels_and_annotations_of_secret_template(bed, password):
     template = {"labels": {"reload": "yes"}, "annotations": {"example.org/copy-to": "web"}}
     joins(bed, "forum", [], **generate("login"), secretTemplate=template)
     bed.delete("Secret", "login")
@@ -51,7 +54,7 @@ def test_a_rotated_secret_has_the_labels_and_annotations_of_the_template(bed, pa
     assert bed.login("forum", password_in(bed, "login")) == 200
 
 
-def test_the_password_moves_along_to_a_new_name_and_back(bed, password):
+def test_changing_secret_name_moves_the_password_and_deletes_the_old_secret(bed, password):
     bed.clear_logs()
     for name in ("ldap-login", "login"):
         joins(bed, "forum", [], **generate(name))
@@ -60,7 +63,7 @@ def test_the_password_moves_along_to_a_new_name_and_back(bed, password):
     assert bed.mutations() == []
 
 
-def test_a_first_password_survives_a_restore_and_its_secret_goes_when_it_is_changed(bed):
+def test_first_password_survives_restore_and_secret_is_deleted_after_password_change(bed):
     joins(bed, "dana", [], **generate("login") | {"passwordPolicy": "GenerateOnce"})
     first = password_in(bed, "login")
     bed.annotate("LldapUser", "dana", "reset-password-at", "today")

@@ -1,4 +1,4 @@
-"""The conditions say what was seen in lldap, and a dry run says what the real reconcile does."""
+"""Tests that an LldapUser's conditions and dry-run messages reflect the state of lldap."""
 
 import datetime
 
@@ -28,7 +28,7 @@ def groups_ready(bed):
     return next((each["status"], each["reason"]) for each in conditions if "Groups" in each["type"])
 
 
-def test_a_user_without_its_groups_is_ready_and_the_message_names_them(bed):
+def test_user_with_missing_groups_is_ready_and_message_names_the_groups(bed):
     bed.group("family", "team-b")
     bed.user("alice", groups=["family"])
     bed.run(3)
@@ -40,7 +40,7 @@ def test_a_user_without_its_groups_is_ready_and_the_message_names_them(bed):
     assert bed.message("LldapUser", "alice").startswith("user alice is in lldap as declared")
 
 
-def test_a_member_whose_group_refuses_the_namespace_is_not_said_to_be_missing(bed):
+def test_message_acknowledges_existing_membership_in_group_that_refuses_namespace(bed):
     bed.group("staff", "team-b")
     bed.user("alice")
     bed.run(3)
@@ -61,7 +61,7 @@ def test_a_member_whose_group_refuses_the_namespace_is_not_said_to_be_missing(be
         ("lldap_admn", 'Write "lldap_admin"'),
     ],
 )
-def test_a_missing_group_is_told_from_a_misspelt_one(bed, name, says):
+def test_groups_ready_message_distinguishes_missing_unmanaged_and_misspelt_groups(bed, name, says):
     Directory(bed).make_group("Family")
     bed.start()
     bed.group("payroll", "team-b")
@@ -75,7 +75,9 @@ def test_a_missing_group_is_told_from_a_misspelt_one(bed, name, says):
     ("kind", "name", "call"),
     [("LldapUser", "alice", "update_user"), ("LldapGroup", "staff", "update_group")],
 )
-def test_an_update_that_lldap_accepts_and_drops_is_not_verified(bed, monkeypatch, kind, name, call):
+def test_object_stays_progressing_when_lldap_silently_drops_an_update(
+    bed, monkeypatch, kind, name, call
+):
     bed.user("alice")
     bed.group("staff")
     bed.settle()
@@ -91,7 +93,7 @@ def test_an_update_that_lldap_accepts_and_drops_is_not_verified(bed, monkeypatch
     assert bed.ready(kind, name) == ("True", "Verified")
 
 
-def test_a_user_that_stays_in_a_group_is_not_called_disabled(bed):
+def test_disabled_user_is_not_ready_while_group_removal_fails(bed):
     bed.group("staff")
     bed.user("alice", groups=["staff"])
     bed.run(3)
@@ -102,7 +104,7 @@ def test_a_user_that_stays_in_a_group_is_not_called_disabled(bed):
     assert groups_ready(bed) == ("False", "Progressing")
 
 
-def test_a_disabled_account_that_is_made_privileged_says_that_it_is_protected(bed):
+def test_disabled_user_reports_protected_account_after_joining_privileged_group(bed):
     bed.user("alice", disabled=True)
     bed.run(3)
     Directory(bed).add("alice", "lldap_strict_readonly")
@@ -110,7 +112,7 @@ def test_a_disabled_account_that_is_made_privileged_says_that_it_is_protected(be
     assert bed.ready("LldapUser", "alice") == ("False", "ProtectedAccount")
 
 
-def test_an_expiry_that_cannot_happen_is_announced_once(bed):
+def test_expires_at_on_admin_account_warns_once_that_expiry_is_blocked(bed):
     bed.user("alice")
     bed.settle()
     Directory(bed).add("alice", "lldap_admin")
@@ -126,7 +128,7 @@ def test_an_expiry_that_cannot_happen_is_announced_once(bed):
     assert "expiresAt" not in bed.message("LldapUser", "alice")
 
 
-def test_a_secret_template_without_generate_is_reported_before_the_secret_exists(bed):
+def test_secret_template_with_manage_policy_warns_even_before_the_secret_exists(bed):
     template = {"annotations": {"copier.example.org/to": "wiki"}}
     accounts.with_password(bed, secretTemplate=template)
     bed.run(30, step=10)
@@ -138,7 +140,7 @@ def test_a_secret_template_without_generate_is_reported_before_the_secret_exists
     assert "spec.secretTemplate has no effect" in bed.message("LldapUser", "alice")
 
 
-def test_a_dry_run_sees_an_account_that_was_made_since_the_last_resync(bed):
+def test_dry_run_sees_account_created_since_the_last_resync(bed):
     Directory(bed).make_user("alice")
     bed.user("alice", annotations=DRY_RUN)
     bed.settle()
@@ -146,7 +148,7 @@ def test_a_dry_run_sees_an_account_that_was_made_since_the_last_resync(bed):
     assert bed.mutations() == []
 
 
-def test_a_dry_run_sees_a_group_that_was_given_since_the_last_resync(bed):
+def test_dry_run_sees_membership_added_since_the_last_resync(bed):
     bed.user("alice")
     bed.group("payroll")
     bed.settle()
@@ -156,7 +158,7 @@ def test_a_dry_run_sees_a_group_that_was_given_since_the_last_resync(bed):
     assert "take alice out of payroll" in bed.message("LldapUser", "alice")
 
 
-def test_a_dry_run_foresees_an_email_conflict(bed):
+def test_dry_run_predicts_email_conflict(bed):
     Directory(bed).make_user("bob")
     bed.user("alice", email="bob@by-hand.example", annotations=DRY_RUN)
     bed.settle()

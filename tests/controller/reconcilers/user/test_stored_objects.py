@@ -1,4 +1,8 @@
-"""Memberships and Secrets as 1edcd8c stored them: known by an owner reference, with no record."""
+"""Tests the upgrade from objects that the operator stored at commit 1edcd8c.
+
+That version recognized its generated LldapMemberships and Secrets by an owner reference, and kept
+no record of grants in lldap.
+"""
 
 import hmac
 
@@ -23,7 +27,10 @@ def bed(installed_bed):
 
 
 def seal(uid, status):
-    """The signature that 1edcd8c made: a server gives the objects new uids."""
+    """Return the status signature as the operator computed it at commit 1edcd8c.
+
+    The stored signatures cannot be reused, because the API server gives each object a new uid.
+    """
     fields = ("uuid", "origin") if "uuid" in status else ("userUuid", "groupId", "groupUuid")
     parts = [uid, "default", *(str(status[field]) for field in fields)]
     message = b"".join(len(part).to_bytes(2) + part.encode() for part in parts)
@@ -31,7 +38,7 @@ def seal(uid, status):
 
 
 def put_into_lldap(directory, obj, uid):
-    """Make what the object stands for; the uuids that its status has to name."""
+    """Create the object's account, group or membership, and return the uuids for its status."""
     name, spec = obj["metadata"]["name"], obj["spec"]
     if obj["kind"] == "LldapMembership":
         user, group = spec["userName"], spec["groupName"]
@@ -47,7 +54,11 @@ def put_into_lldap(directory, obj, uid):
 
 @pytest.fixture
 def password(bed):
-    """Wiki, created, names both groups. Omar, adopted, names staff and has a membership in vpn."""
+    """Load the stored objects into the API server and lldap, and return wiki's password.
+
+    The account wiki was created by the operator, and has staff and vpn in spec.groups. The account
+    omar was adopted, and has staff in spec.groups and an explicit LldapMembership for vpn.
+    """
     bed.stop()
     directory, uids = Directory(bed), {}
     for obj in yaml.safe_load_all(STORED.read_text()):
@@ -72,7 +83,7 @@ def upgrade(bed):
 
 
 @pytest.mark.parametrize("restored", [False, True], ids=["in place", "from a backup"])
-def test_they_are_migrated_with_no_change_of_a_password_or_group(bed, password, restored):
+def test_upgrade_migrates_old_objects_without_changing_passwords_or_groups(bed, password, restored):
     if restored:
         restore(bed)
     upgrade(bed)
@@ -95,7 +106,7 @@ def test_they_are_migrated_with_no_change_of_a_password_or_group(bed, password, 
 
 @pytest.mark.usefixtures("password")
 @pytest.mark.parametrize("when", ["before", "after"])
-def test_what_is_revoked_around_the_upgrade_is_taken_away(bed, when):
+def test_memberships_revoked_just_before_or_after_upgrade_are_removed_from_lldap(bed, when):
     if when == "after":
         upgrade(bed)
     bed.merge("LldapUser", "wiki", {"spec": {"groups": ["staff"]}})
@@ -105,7 +116,9 @@ def test_what_is_revoked_around_the_upgrade_is_taken_away(bed, when):
 
 
 @pytest.mark.parametrize("cascade", CASCADES)
-def test_a_retained_user_keeps_its_migrated_secret_and_groups(bed, password, cascade):
+def test_retained_account_keeps_migrated_secret_and_groups_after_user_deletion(
+    bed, password, cascade
+):
     bed.merge("LldapUser", "wiki", {"spec": {"deletionPolicy": "Retain"}})
     upgrade(bed)
     delete_unseen(bed, "wiki", cascade)

@@ -1,4 +1,4 @@
-"""An account is created whole, and changed only where it differs."""
+"""Tests that an account is created in one request, and that updates send only the changes."""
 
 import pytest
 
@@ -20,7 +20,7 @@ from tests.support.directory import Directory
 # --- creation ------------------------------------------------------------------------------
 
 
-def test_one_call_creates_the_account_with_its_fields_attributes_and_mark(bed):
+def test_single_request_creates_account_with_fields_attributes_and_owner_attribute(bed):
     bed.schema("department")
     bed.settle()
     bed.clear_logs()
@@ -54,8 +54,9 @@ def test_one_call_creates_the_account_with_its_fields_attributes_and_mark(bed):
     }
 
 
-def test_creation_needs_three_calls_finalizer_createuser_and_status(bed):
-    bed.user("first")  # so that the operator's attributes are there
+def test_user_creation_needs_only_finalizer_patch_create_request_and_status_patch(bed):
+    # The first LldapUser makes the operator add its own attributes to lldap's schema.
+    bed.user("first")
     bed.settle()
     bed.clear_logs()
     bed.user("alice", displayName="Al")
@@ -64,7 +65,7 @@ def test_creation_needs_three_calls_finalizer_createuser_and_status(bed):
     assert bed.operations() == ["createUser"]
 
 
-def test_the_status_says_whose_account_it_is(bed):
+def test_status_records_id_uuid_and_origin_of_created_account(bed):
     bed.user("alice", username="Alice", displayName="Al")
     bed.settle()
     found = status(bed)
@@ -81,7 +82,7 @@ def test_the_status_says_whose_account_it_is(bed):
 
 @pytest.mark.parametrize("field", ["displayName", "firstName", "lastName"])
 @pytest.mark.parametrize("empty", ["", None])
-def test_an_empty_or_null_field_is_an_absent_one(bed, field, empty):
+def test_empty_or_null_name_field_is_treated_as_absent(bed, field, empty):
     for value in ("Al", empty):
         spec = {field: value}
         settled_user(bed, policy="Ignore", **spec)
@@ -93,7 +94,7 @@ def test_an_empty_or_null_field_is_an_absent_one(bed, field, empty):
 # --- changes -------------------------------------------------------------------------------
 
 
-def test_an_update_sends_the_difference_alone(bed):
+def test_user_update_sends_only_changed_fields(bed):
     settled_user(bed, policy="Ignore", displayName="Al", firstName="A", lastName="B")
     bed.user("alice", displayName="Al", firstName="Ann", lastName="B")
     bed.settle()
@@ -104,7 +105,7 @@ def test_an_update_sends_the_difference_alone(bed):
     ]
 
 
-def test_what_is_dropped_from_the_spec_is_cleared_in_one_call(bed):
+def test_fields_removed_from_spec_are_cleared_in_one_request(bed):
     bed.schema("department")
     bed.settle()
     everything = {
@@ -121,7 +122,7 @@ def test_what_is_dropped_from_the_spec_is_cleared_in_one_call(bed):
     assert touching(bed) == [("PATCH", "/status")]
 
 
-def test_what_others_set_stays(bed):
+def test_user_update_keeps_values_that_the_spec_never_set(bed):
     directory = Directory(bed)
     directory.make_attribute("phone")
     settled_user(bed, policy="Ignore", displayName="Al")
@@ -146,8 +147,11 @@ def test_what_others_set_stays(bed):
 
 
 @pytest.mark.parametrize("there", [False, True], ids=["new", "there"])
-def test_what_the_database_alone_takes_for_equal_is_a_conflict_and_no_retry(bed, there):
-    """Databases fold letters that lldap does not: no equal name is found."""
+def test_email_rejected_by_unique_constraint_reports_conflict_without_retrying(bed, there):
+    """A database can treat two addresses as equal although lldap considers them different.
+
+    The operator then finds no account with the same address, and sees only the database's error.
+    """
     if there:
         settled_user(bed, policy="Ignore")
     text = "Database error: `Execution Error: error returned from database: (code: 2067) "
@@ -156,7 +160,8 @@ def test_what_the_database_alone_takes_for_equal_is_a_conflict_and_no_retry(bed,
     bed.user("alice", email="straße@example.org")
     bed.run(60)
     assert bed.ready("LldapUser", "alice") == ("False", "Conflict")
-    assert len(bed.mutations()) <= 4  # three of them made the operator's attributes
+    # Three of these mutations add the operator's own attributes to lldap's schema.
+    assert len(bed.mutations()) <= 4
 
 
 # --- dry run -------------------------------------------------------------------------------
@@ -171,7 +176,7 @@ def test_what_the_database_alone_takes_for_equal_is_a_conflict_and_no_retry(bed,
         ({"passwordSecretRef": reference("other")}, "report SecretNotFound"),
     ],
 )
-def test_a_dry_run_says_what_would_be_done_and_changes_nothing(bed, spec, plan):
+def test_dry_run_reports_planned_user_changes_without_changing_lldap(bed, spec, plan):
     settled_user(bed, displayName="Al")
     dry = {DRY_RUN_ANNOTATION: "true"}
     with_password(bed, annotations=dry, **{"displayName": "Al", **spec})

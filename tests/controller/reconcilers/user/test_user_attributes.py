@@ -1,4 +1,4 @@
-"""Custom attributes of an account: values compared as values, schemas that must be Ready."""
+"""Tests an LldapUser's custom attributes and their dependency on LldapAttributeSchemas."""
 
 import pytest
 
@@ -45,7 +45,9 @@ def apply(bed, **values):
     ],
 )
 @pytest.mark.parametrize("there", [False, True], ids=["created", "updated"])
-def test_a_value_that_lldap_prints_anew_is_written_once(bed, name, value, stored, there):
+def test_attribute_value_is_written_once_even_if_lldap_normalizes_it(
+    bed, name, value, stored, there
+):
     if there:
         apply(bed)
     bed.clear_logs()
@@ -66,7 +68,7 @@ def test_a_value_that_lldap_prints_anew_is_written_once(bed, name, value, stored
     ids=str,
 )
 @pytest.mark.parametrize("there", [False, True], ids=["new", "there"])
-def test_a_wrong_value_is_refused_before_any_call_and_as_a_whole(bed, name, value, there):
+def test_invalid_attribute_value_rejects_whole_spec_without_calling_lldap(bed, name, value, there):
     if there:
         settled_user(bed, policy="Ignore", displayName="Al")
     bed.clear_logs()
@@ -82,7 +84,7 @@ def test_a_wrong_value_is_refused_before_any_call_and_as_a_whole(bed, name, valu
     assert account(bed)["text"] == ["right"]
 
 
-def test_the_message_about_a_wrong_value_does_not_quote_it(bed):
+def test_status_and_events_do_not_quote_invalid_attribute_value(bed):
     apply(bed, number=["a-canary"])
     assert "canary" not in str(bed.get("LldapUser", "alice")["status"])
     assert "canary" not in str(bed.events.seen)
@@ -90,7 +92,7 @@ def test_the_message_about_a_wrong_value_does_not_quote_it(bed):
 
 @pytest.mark.parametrize("name", ["number", "texts"])
 @pytest.mark.parametrize("there", [False, True], ids=["created", "updated"])
-def test_one_empty_value_means_no_value(bed, name, there):
+def test_attribute_with_single_empty_string_is_treated_as_unset(bed, name, there):
     if there:
         apply(bed, **{name: ["1"]})
         assert name in account(bed)
@@ -102,7 +104,7 @@ def test_one_empty_value_means_no_value(bed, name, there):
     assert bed.ready("LldapUser", "alice") == ("True", "Verified")
 
 
-def test_names_of_attributes_have_no_letter_case(bed):
+def test_attribute_names_are_case_insensitive(bed):
     apply(bed, TEXT=["a"])
     bed.clear_logs()
     apply(bed, Text=["a"])
@@ -116,7 +118,7 @@ def test_names_of_attributes_have_no_letter_case(bed):
 # --- schemas -------------------------------------------------------------------------------
 
 
-def test_an_account_that_is_there_waits_with_that_attribute_alone(bed):
+def test_missing_schema_does_not_block_other_changes_to_existing_account(bed):
     settled_user(bed, policy="Ignore", displayName="Al")
     bed.secret("pw", b"the password")
     bed.user(
@@ -137,9 +139,10 @@ def test_an_account_that_is_there_waits_with_that_attribute_alone(bed):
     assert account(bed)["department"] == ["it"]
 
 
-def test_a_value_stays_ours_while_its_schema_is_away(bed):
+def test_attribute_value_stays_managed_after_its_schema_is_deleted(bed):
     settled_user(bed, policy="Ignore", attributes=attributes(text=["a"]))
-    bed.delete("LldapAttributeSchema", "user-text")  # Retain: the attribute stays in lldap
+    # The schema's deletionPolicy is Retain, so the attribute stays in lldap.
+    bed.delete("LldapAttributeSchema", "user-text")
     bed.settle()
     resync(bed)
     assert bed.ready("LldapUser", "alice") == ("False", "DependencyNotReady")
@@ -150,7 +153,7 @@ def test_a_value_stays_ours_while_its_schema_is_away(bed):
     assert bed.ready("LldapUser", "alice") == ("True", "Verified")
 
 
-def test_an_attribute_of_another_shape_than_declared_does_not_count(bed):
+def test_account_is_not_created_while_attribute_in_lldap_differs_from_its_schema(bed):
     flags = {"is_visible": False, "is_editable": True}
     with bed.lldap.database() as store:
         users, groups = store.state.users, store.state.groups
@@ -163,17 +166,18 @@ def test_an_attribute_of_another_shape_than_declared_does_not_count(bed):
     assert not has_account(bed)
 
 
-def test_an_attribute_made_by_hand_counts_only_where_no_schema_is_required():
+def test_manually_created_attribute_is_usable_only_if_schemas_are_not_required():
     for required, state in ((True, "DependencyNotReady"), (False, "Verified")):
         bed = Bed(require_attribute_schema=required)
         bed.settle()
-        Directory(bed).make_attribute("department")  # the mirror does not know it
+        # The operator's in-memory copy of lldap does not contain this new attribute yet.
+        Directory(bed).make_attribute("department")
         bed.user("alice", attributes=attributes(department=["it"]))
         bed.settle()
         assert bed.ready("LldapUser", "alice")[1] == state
 
 
-def test_without_a_required_schema_a_missing_attribute_is_looked_for_again():
+def test_user_retries_until_attribute_exists_if_schemas_are_not_required():
     bed = Bed(require_attribute_schema=False)
     bed.user("alice", attributes=attributes(department=["it"]))
     bed.settle()
@@ -184,12 +188,13 @@ def test_without_a_required_schema_a_missing_attribute_is_looked_for_again():
 
 
 @pytest.mark.parametrize("there", [False, True], ids=["new", "there"])
-def test_an_unknown_attribute_has_the_schema_read_again_before_giving_up(bed, there):
+def test_lldap_schema_is_read_again_when_lldap_rejects_attribute_as_unknown(bed, there):
     if there:
         settled_user(bed, policy="Ignore")
     bed.clear_logs()
     with bed.lldap.database() as store:
-        store.state.users.delete_attribute("text")  # by hand: the mirror still has it
+        # Delete the attribute directly, so that the operator's in-memory copy still has it.
+        store.state.users.delete_attribute("text")
     bed.user("alice", displayName="Ann", attributes=attributes(text=["a"]))
     bed.settle()
     assert "schema" in bed.operations()

@@ -1,4 +1,4 @@
-"""What somebody else changes in lldap is found, put right and counted; nothing else is drift."""
+"""Tests that changes made to an account directly in lldap are repaired and counted as drift."""
 
 import pytest
 from prometheus_client import generate_latest
@@ -30,7 +30,7 @@ def bed():
 
 
 def drift(bed):
-    """Found and repaired."""
+    """Return the metrics for drift found and drift repaired in LldapUsers."""
     read = bed.metrics.registry.get_sample_value
     names = ("lldap_operator_drift_found_total", "lldap_operator_drift_repaired_total")
     found, repaired = (read(name, {"kind": "LldapUser"}) or 0.0 for name in names)
@@ -48,7 +48,7 @@ def change(bed, **columns):
         store.update(store.state.users, "alice", columns=dict(columns), remove=[], insert={})
 
 
-def test_a_changed_field_is_put_right_and_counted_once(bed):
+def test_fields_changed_in_lldap_are_repaired_and_counted_as_one_drift(bed):
     settled_user(bed, displayName="Al", attributes=attributes(text=["a"]))
     change(bed, display_name="Bert", mail="bert@example.org")
     Directory(bed).set_attribute("alice", "text", "b")
@@ -66,7 +66,7 @@ def test_a_changed_field_is_put_right_and_counted_once(bed):
     assert bed.events.seen[1] == ("LldapUser alice", "Normal", "DriftRepaired", note)
 
 
-def test_a_deleted_account_and_a_changed_password_are_drift_too(bed):
+def test_deleted_account_and_changed_password_count_as_drift(bed):
     settled_user(bed, displayName="Al")
     Directory(bed).delete_user("alice")
     resync(bed)
@@ -77,7 +77,7 @@ def test_a_deleted_account_and_a_changed_password_are_drift_too(bed):
     assert can_log_in(bed)
 
 
-def test_without_a_resync_nobody_looks_for_drift(bed):
+def test_drift_is_not_detected_when_resync_is_disabled(bed):
     bed.start(resync_seconds=0.0)
     settled_user(bed, displayName="Al")
     change(bed, display_name="Bert")
@@ -85,7 +85,7 @@ def test_without_a_resync_nobody_looks_for_drift(bed):
     assert drift(bed) == (0, 0)
 
 
-def test_drift_is_put_right_after_a_resync_that_could_not_read(bed):
+def test_drift_is_repaired_soon_after_resync_fails_to_read_lldap(bed):
     settled_user(bed, displayName="Al")
     bed.run(590, step=59)
     change(bed, display_name="Bert")
@@ -94,7 +94,7 @@ def test_drift_is_put_right_after_a_resync_that_could_not_read(bed):
     assert account(bed)["display_name"] == "Al"
 
 
-def test_what_a_person_asks_for_is_no_drift(bed):
+def test_spec_and_secret_edits_do_not_count_as_drift(bed):
     settled_user(bed, displayName="Al")
     with_password(bed, displayName="Ann", attributes=attributes(text=["a"]))
     bed.settle()
@@ -105,10 +105,10 @@ def test_what_a_person_asks_for_is_no_drift(bed):
     assert drift(bed) == (0, 0)
 
 
-# --- passwords are counted -----------------------------------------------------------------
+# --- Password metrics ------------------------------------------------------------------------
 
 
-def test_registrations_and_proofs_are_counted_by_outcome(bed):
+def test_metrics_count_password_registrations_and_verifications_by_outcome(bed):
     settled_user(bed)
     registrations = "lldap_operator_password_registrations_total"
     proofs = "lldap_operator_password_proofs_total"
@@ -138,9 +138,7 @@ DRY_RUN = DRY_RUN_ANNOTATION
     [((PAUSED,), 1), ((DRY_RUN,), 0), ((DRY_RUN, PAUSED), 0)],
     ids=["pause", "dry run", "pause after a dry run"],
 )
-def test_what_changes_during_a_pause_is_drift_and_what_a_dry_run_announced_is_none(
-    bed, annotations, counts
-):
+def test_lldap_change_counts_as_drift_after_pause_but_not_after_dry_run(bed, annotations, counts):
     settled_user(bed, displayName="Al")
     for annotation in annotations:
         bed.annotate("LldapUser", "alice", annotation)
@@ -156,7 +154,7 @@ def test_what_changes_during_a_pause_is_drift_and_what_a_dry_run_announced_is_no
     assert drift(bed) == (counts, counts)
 
 
-def test_an_account_that_was_deleted_in_lldap_comes_back_with_a_warning():
+def test_account_deleted_in_lldap_is_recreated_with_a_warning():
     bed = Bed()
     bed.user("alice")
     bed.run(5)

@@ -1,4 +1,4 @@
-"""Whatever is lost on the way: an account is neither lost nor made twice, nor forgotten."""
+"""Tests that an account ends up matching its spec after network faults and operator crashes."""
 
 import functools
 
@@ -37,7 +37,8 @@ CREATED = {"user_id": "alice", "mail": "alice@example.org", "display_name": "Al"
 @pytest.fixture
 def bed():
     bed = Bed()
-    bed.group("first")  # so that the mark's attribute is there
+    # The first object makes the operator add the owner attribute to lldap's schema.
+    bed.group("first")
     bed.settle()
     bed.clear_logs()
     return bed
@@ -54,7 +55,7 @@ FAULTS = {
 
 
 @pytest.mark.parametrize("fault", FAULTS)
-def test_C03_a_creation_of_unknown_outcome_ends_in_one_account_of_ours(bed, fault):
+def test_account_is_created_and_owned_despite_network_fault_in_create_request(bed, fault):
     bed.lldap.hooks.append(on("createUser", FAULTS[fault](bed)))
     made = bed.user("alice", displayName="Al")
     bed.run(15)
@@ -65,11 +66,11 @@ def test_C03_a_creation_of_unknown_outcome_ends_in_one_account_of_ours(bed, faul
     assert len(calls_of(bed, "createUser")) <= 2
 
 
-# A creation with a password has nine calls, the last of which writes its status.
+# Creating an account with a password takes nine requests. The last request writes the status.
 @pytest.mark.parametrize("after", [False, True], ids=["before", "after"])
 @pytest.mark.parametrize("number", range(1, 10))
 @pytest.mark.parametrize("policy", ["Manage", "InitialOnly"])
-def test_B04_a_crash_in_a_creation_and_an_edited_spec_lose_nothing(bed, policy, number, after):
+def test_account_matches_edited_spec_after_crash_during_creation(bed, policy, number, after):
     bed.schema("text")
     bed.settle()
     bed.secret("pw", b"the first password")
@@ -86,7 +87,7 @@ def test_B04_a_crash_in_a_creation_and_an_edited_spec_lose_nothing(bed, policy, 
     assert status(bed)["origin"] == "Created"
 
 
-def test_a_field_that_was_set_right_before_a_crash_is_cleared_when_it_is_dropped(bed):
+def test_field_set_just_before_crash_is_cleared_when_removed_from_spec(bed):
     settled_user(bed, policy="Ignore")
     bed.run(60)
     bed.user("alice", displayName="Al")
@@ -95,12 +96,13 @@ def test_a_field_that_was_set_right_before_a_crash_is_cleared_when_it_is_dropped
     assert account(bed) == {"user_id": "alice", "mail": "alice@example.org"}
 
 
-def test_without_a_record_what_somebody_else_may_have_set_is_left_alone(bed):
+def test_values_missing_from_spec_are_kept_when_status_is_lost_and_account_was_edited(bed):
     settled_user(bed, displayName="Al")
     Directory(bed).make_attribute("phone")
     bed.clock.advance(3600)
     Directory(bed).set_attribute("alice", "phone", "112")
-    bed.lldap.set_password("alice", "a password of hers")  # now both dates are the same
+    # This makes the account's modification date equal to the date of its password.
+    bed.lldap.set_password("alice", "a password of hers")
     write_status(bed, {})
     bed.start()
     with_password(bed)
@@ -110,7 +112,7 @@ def test_without_a_record_what_somebody_else_may_have_set_is_left_alone(bed):
     assert (found["phone"], found["display_name"]) == (["112"], "Al")
 
 
-def test_without_the_dates_of_newer_servers_nothing_unrecorded_is_cleared(bed):
+def test_no_field_is_cleared_after_status_loss_if_lldap_has_no_modification_dates(bed):
     settled_user(bed, policy="Ignore", displayName="Al")
     write_status(bed, {})
     bed.lldap.hooks.append(without_dates)
@@ -124,7 +126,7 @@ def test_without_the_dates_of_newer_servers_nothing_unrecorded_is_cleared(bed):
 # --- errors of the database ----------------------------------------------------------------
 
 
-def test_C04_a_lock_of_the_database_is_tried_again_and_shows_nowhere(bed):
+def test_database_locked_error_is_retried_without_appearing_in_status(bed):
     text = "Database error: `Execution Error: error returned from database: (code: 5) "
     text += "database is locked`"
     bed.lldap.hooks.append(refused("createUser", text))
@@ -139,7 +141,7 @@ def test_C04_a_lock_of_the_database_is_tried_again_and_shows_nowhere(bed):
 
 
 @pytest.mark.parametrize("policy", ["Ignore", "Manage"])
-def test_an_account_that_goes_during_the_pass_is_created_again(bed, policy):
+def test_account_deleted_during_reconcile_is_created_again(bed, policy):
     settled_user(bed, policy=policy, displayName="Al")
 
     def goes():

@@ -1,4 +1,4 @@
-"""The life of an LldapUser."""
+"""Tests the creation, ownership, annotations and deletion of an LldapUser."""
 
 import json
 
@@ -33,7 +33,7 @@ def columns(bed, name="alice"):
 # --- create, update, delete ------------------------------------------------------------------
 
 
-def test_it_can_have_any_name_that_lldap_takes_and_be_a_member(bed):
+def test_user_with_special_characters_in_username_can_log_in_and_join_a_group(bed):
     bed.secret("pw", b"first-password")
     bed.group("devs")
     secret = {"passwordPolicy": "Manage", "passwordSecretRef": REFERENCE}
@@ -48,8 +48,9 @@ def test_it_can_have_any_name_that_lldap_takes_and_be_a_member(bed):
         assert not Directory(bed).has_user(name)
 
 
-def test_one_account_can_be_without_an_email_address(bed):
-    client_of(bed).update_user("admin", email="admin@example.org")  # lldap makes it without one
+def test_only_one_account_can_have_an_empty_email_address(bed):
+    # lldap creates its admin with an empty e-mail address, which only one account can have.
+    client_of(bed).update_user("admin", email="admin@example.org")
     bed.user("alice", email="")
     becomes(bed, "LldapUser", "alice")
     assert columns(bed)["mail"] == ""
@@ -59,14 +60,14 @@ def test_one_account_can_be_without_an_email_address(bed):
     assert "can have an empty e-mail address, and alice has it" in message
 
 
-def test_the_username_cannot_be_changed(bed):
+def test_api_server_rejects_change_of_username(bed):
     bed.user("alice")
     becomes(bed, "LldapUser", "alice")
     change = {"spec": {"username": "bob"}}
     assert refusal(bed, "LldapUser", "alice", change) == "spec.username"
 
 
-def test_a_finalizer_of_somebody_else_keeps_the_object_and_not_the_account(bed):
+def test_foreign_finalizer_keeps_the_object_but_account_is_still_deleted(bed):
     bed.user("alice", deletionPolicy="Delete")
     becomes(bed, "LldapUser", "alice")
     bed.merge(
@@ -83,10 +84,10 @@ def test_a_finalizer_of_somebody_else_keeps_the_object_and_not_the_account(bed):
     goes(bed, "LldapUser", "alice")
 
 
-# --- whose account it is ---------------------------------------------------------------------
+# --- Ownership of the account ----------------------------------------------------------------
 
 
-def test_of_two_objects_the_older_has_the_account_and_hands_it_over(bed):
+def test_older_of_two_users_with_same_username_owns_the_account_until_deleted(bed):
     directory = alice_in_devs(bed)
     uuid = directory.uuid("alice")
     spec = {"username": "alice", "email": "b@example.org", "passwordPolicy": "Ignore"}
@@ -100,7 +101,7 @@ def test_of_two_objects_the_older_has_the_account_and_hands_it_over(bed):
     assert directory.members("devs") == {"alice"}
 
 
-def test_an_administrators_account_is_adopted_in_the_operators_namespace_only(bed):
+def test_admin_account_is_adopted_only_from_the_operator_namespace(bed):
     directory = Directory(bed)
     directory.make_user("boss", "lldap_admin")
     before = directory.user("boss")
@@ -113,7 +114,7 @@ def test_an_administrators_account_is_adopted_in_the_operators_namespace_only(be
     becomes(bed, "LldapUser", "boss", namespace=VIRTUAL)
 
 
-def test_an_email_address_of_another_account_is_waited_for(bed):
+def test_user_reports_email_conflict_until_the_address_is_free(bed):
     bed.user("alice")
     becomes(bed, "LldapUser", "alice")
     bed.user("bob", email="alice@example.org")
@@ -122,7 +123,7 @@ def test_an_email_address_of_another_account_is_waited_for(bed):
     becomes(bed, "LldapUser", "bob")
 
 
-def test_with_another_label_it_is_let_go_and_the_account_stays(bed_without_policies):
+def test_changing_instance_label_releases_the_user_and_keeps_the_account(bed_without_policies):
     bed = bed_without_policies
     directory = alice_in_devs(bed)
     for kind, name in (("LldapUser", "alice"), ("LldapMembership", "alice-devs")):
@@ -137,7 +138,7 @@ def test_with_another_label_it_is_let_go_and_the_account_stays(bed_without_polic
 # --- annotations -----------------------------------------------------------------------------
 
 
-def test_while_it_is_paused_nothing_is_done_for_it_not_even_its_deletion(bed):
+def test_paused_user_is_neither_updated_nor_deleted_until_resumed(bed):
     bed.user("alice", deletionPolicy="Delete", displayName="Before")
     becomes(bed, "LldapUser", "alice")
     bed.annotate("LldapUser", "alice", "paused", "true")
@@ -151,7 +152,7 @@ def test_while_it_is_paused_nothing_is_done_for_it_not_even_its_deletion(bed):
     assert not Directory(bed).has_user("alice")
 
 
-def test_in_dry_run_it_says_what_would_be_done(bed):
+def test_dry_run_user_previews_creation_without_creating_the_account(bed):
     bed.user("alice", annotations={"lldap-operator.lukidoescode.com/dry-run": "true"})
     becomes(bed, "LldapUser", "alice", ("True", "DryRun"))
     assert "create" in bed.message("LldapUser", "alice")
@@ -161,7 +162,7 @@ def test_in_dry_run_it_says_what_would_be_done(bed):
     assert Directory(bed).has_user("alice")
 
 
-def test_what_was_changed_in_lldap_is_put_right_when_somebody_asks(bed):
+def test_reconcile_at_annotation_restores_password_changed_in_lldap(bed):
     alice_in_devs(bed)
     bed.lldap.set_password("alice", "set by hand")
     assert bed.login("alice", "first-password") == 401
@@ -171,7 +172,8 @@ def test_what_was_changed_in_lldap_is_put_right_when_somebody_asks(bed):
     assert bed.current("LldapUser", "alice") == VERIFIED
 
 
-def test_no_status_lacks_ready_which_flux_would_take_for_healthy(bed):
+def test_every_status_write_includes_the_ready_condition(bed):
+    """Flux would treat a status without a Ready condition as healthy."""
     Directory(bed).make_user("bob")
     bed.start()
     bed.user("alice", passwordPolicy="GenerateOnce", passwordSecretRef={"name": "alice"})

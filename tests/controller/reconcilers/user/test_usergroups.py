@@ -1,4 +1,4 @@
-"""spec.groups of an LldapUser, and the LldapMemberships that the operator keeps for it."""
+"""Tests spec.groups of an LldapUser, and the LldapMemberships that are generated from it."""
 
 import json
 
@@ -19,13 +19,13 @@ def bed(installed_bed):
 
 
 def memberships(bed):
-    """Those of team-a that are not being deleted, by their group."""
+    """Return the LldapMemberships in the namespace team-a, keyed by group name."""
     found = bed.admin.get(bed.path("LldapMembership", "team-a"))["items"]
     return {each["spec"]["groupName"]: each for each in found}
 
 
 def alice(bed, *groups, **spec):
-    """Alice in these groups, which are there."""
+    """Create the groups and the LldapUser alice, and wait until she is a member of each group."""
     for group in groups:
         bed.group(group)
         becomes(bed, "LldapGroup", group)
@@ -35,7 +35,7 @@ def alice(bed, *groups, **spec):
     return directory
 
 
-def test_a_user_is_in_the_groups_that_it_names(bed):
+def test_spec_groups_generates_memberships_and_adds_account_to_the_groups(bed):
     bed.user("alice", groups=["family", "media"])
     bed.group("family")
     becomes(bed, "LldapGroup", "family")
@@ -56,7 +56,7 @@ def test_a_user_is_in_the_groups_that_it_names(bed):
     assert (owner["kind"], owner["uid"], owner["controller"]) == ("LldapUser", user["uid"], True)
 
 
-def test_a_name_taken_out_ends_the_membership(bed):
+def test_removing_group_from_spec_groups_removes_membership(bed):
     directory = alice(bed, "family", "media")
     bed.merge("LldapUser", "alice", {"spec": {"groups": ["media"]}})
     bed.until(lambda: memberships(bed).keys() == {"media"})
@@ -66,7 +66,7 @@ def test_a_name_taken_out_ends_the_membership(bed):
     assert directory.members("media") == set()
 
 
-def test_a_deleted_one_comes_back_and_nobody_leaves_the_group(bed):
+def test_deleted_generated_membership_is_recreated_and_account_stays_in_group(bed):
     alice(bed, "family")
     bed.clear_logs()
     (before,) = memberships(bed).values()
@@ -81,7 +81,7 @@ def test_a_deleted_one_comes_back_and_nobody_leaves_the_group(bed):
     assert "removeUserFromGroup" not in bed.operations()
 
 
-def test_one_that_a_person_wrote_counts_and_is_left_alone(bed):
+def test_explicit_membership_replaces_generated_membership_and_account_stays_in_group(bed):
     bed.membership("alice", "family", name="by-hand")
     alice(bed, "family")
     becomes(bed, "LldapMembership", "by-hand")
@@ -97,7 +97,7 @@ def test_one_that_a_person_wrote_counts_and_is_left_alone(bed):
     assert "removeUserFromGroup" not in bed.operations()
 
 
-def test_a_user_goes_with_its_memberships_and_keeps_its_groups_if_it_stays(bed):
+def test_deleting_user_deletes_generated_memberships_but_retained_account_keeps_groups(bed):
     for policy, stays in (("Delete", False), ("Retain", True)):
         directory = alice(bed, "family", deletionPolicy=policy)
         delete(bed, "LldapUser", "alice")
@@ -106,10 +106,11 @@ def test_a_user_goes_with_its_memberships_and_keeps_its_groups_if_it_stays(bed):
         assert directory.members("family") == ({"alice"} if stays else set())
 
 
-def test_who_is_deleted_and_made_anew_stays_in_its_groups(bed):
+def test_retained_account_stays_in_its_groups_when_user_is_deleted_and_recreated(bed):
     alice(bed, "family", deletionPolicy="Retain")
     old = memberships(bed)["family"]["metadata"]["name"]
-    bed.annotate("LldapMembership", old, "paused")  # its deletion comes after the new user
+    # Pause the old LldapMembership, so that its deletion finishes after the new LldapUser exists.
+    bed.annotate("LldapMembership", old, "paused")
     delete(bed, "LldapUser", "alice")
     bed.user("alice", groups=["family"])
     bed.settle()
@@ -121,7 +122,7 @@ def test_who_is_deleted_and_made_anew_stays_in_its_groups(bed):
     assert "removeUserFromGroup" not in bed.operations()
 
 
-def test_after_a_group_was_renamed_the_new_name_takes_over_in_place(bed):
+def test_updating_spec_groups_after_group_rename_keeps_account_in_the_group(bed):
     directory = alice(bed, "devs")
     bed.apply("LldapGroup", "devs", {"displayName": "engineers"})
     becomes(bed, "LldapGroup", "devs")
@@ -132,13 +133,13 @@ def test_after_a_group_was_renamed_the_new_name_takes_over_in_place(bed):
     assert "removeUserFromGroup" not in bed.operations()
 
 
-def test_what_breaks_a_limit_is_refused(bed):
+def test_api_server_rejects_duplicate_empty_overlong_or_too_many_group_names(bed):
     bed.user("alice")
     for groups in (["family"] * 2, [""], ["x" * 256], [str(each) for each in range(129)]):
         assert refusal(bed, "LldapUser", "alice", {"spec": {"groups": groups}}) != ""
 
 
-def test_an_object_in_the_way_is_named_and_left_alone(bed):
+def test_user_reports_conflict_when_name_of_generated_membership_is_taken(bed):
     alice(bed, "family")
     (kept,) = memberships(bed).values()
     name = kept["metadata"]["name"]
@@ -155,14 +156,14 @@ def test_an_object_in_the_way_is_named_and_left_alone(bed):
 
 
 def refuse_payroll(call):
-    """What a policy answers to who creates a membership in payroll, or deletes any."""
+    """Act as an admission policy that denies all deletions and new memberships in payroll."""
     if call.method == "DELETE" or (call.method == "POST" and b"payroll" in call.body):
         body = {"kind": "Status", "code": 403, "reason": "Forbidden", "message": "not payroll"}
         return RawResponse(403, {}, json.dumps(body).encode())
     return None
 
 
-def test_a_group_that_a_policy_refuses_holds_up_no_other(bed):
+def test_membership_denied_by_admission_policy_does_not_block_other_groups(bed):
     bed.group("media")
     becomes(bed, "LldapGroup", "media")
     bed.api_transport.before = refuse_payroll
@@ -172,7 +173,7 @@ def test_a_group_that_a_policy_refuses_holds_up_no_other(bed):
     bed.until(lambda: Directory(bed).members("media") == {"alice"})
 
 
-def test_a_dry_run_names_the_group_that_a_policy_would_refuse(bed):
+def test_dry_run_reports_membership_that_admission_policy_would_deny(bed):
     bed.group("media")
     bed.group("payroll")
     becomes(bed, "LldapGroup", "media")
@@ -187,7 +188,7 @@ def test_a_dry_run_names_the_group_that_a_policy_would_refuse(bed):
     assert not memberships(bed)
 
 
-def test_a_name_that_a_policy_refuses_keeps_nobody_in_the_group(bed):
+def test_spec_groups_entry_denied_by_admission_policy_does_not_keep_account_in_group(bed):
     bed.group("payroll")
     bed.user("alice")
     bed.membership("alice", "payroll")
@@ -200,7 +201,7 @@ def test_a_name_that_a_policy_refuses_keeps_nobody_in_the_group(bed):
     assert Directory(bed).members("payroll") == set()
 
 
-def test_a_membership_that_a_policy_keeps_is_tried_again(bed):
+def test_membership_deletion_denied_by_admission_policy_is_retried(bed):
     alice(bed, "family")
     bed.api_transport.before = refuse_payroll
     bed.merge("LldapUser", "alice", {"spec": {"groups": []}})
@@ -210,7 +211,7 @@ def test_a_membership_that_a_policy_keeps_is_tried_again(bed):
     becomes(bed, "LldapUser", "alice")
 
 
-def test_a_user_that_moves_to_another_instance_has_its_memberships_there():
+def test_moving_user_to_another_instance_recreates_its_generated_memberships():
     bed = Bed()
     other = SecondOperatorBed(bed, "other", instance="other", virtual_group_namespace="team-b")
     bed.group("devs")
@@ -227,7 +228,7 @@ def test_a_user_that_moves_to_another_instance_has_its_memberships_there():
     assert Directory(bed).members("devs") == {"alice"}
 
 
-def test_a_dry_run_says_which_memberships_would_be_made(bed):
+def test_dry_run_lists_generated_memberships_without_creating_them(bed):
     bed.user("alice", groups=["family"], annotations={DRY_RUN_ANNOTATION: "true"})
     becomes(bed, "LldapUser", "alice", ("True", "DryRun"))
     assert "create an LldapMembership for family" in bed.message("LldapUser", "alice")

@@ -1,4 +1,4 @@
-"""LLDAP_RECREATE_DELETED_ACCOUNTS=false: a person who was deleted in lldap stays deleted."""
+"""Tests that LLDAP_RECREATE_DELETED_ACCOUNTS=false keeps a person's deleted account deleted."""
 
 import pytest
 
@@ -24,7 +24,7 @@ def deleted_alice(policy="GenerateOnce"):
 
 
 @pytest.mark.parametrize("annotation", [DRY_RUN_ANNOTATION, PAUSED_ANNOTATION])
-def test_no_restart_edit_pause_dry_run_or_new_hash_key_brings_the_account_back(annotation):
+def test_account_deleted_in_lldap_stays_deleted_after_restart_edit_pause_or_dry_run(annotation):
     bed = deleted_alice()
     assert bed.ready(USER, "alice") == DELETED
     assert "`kubectl lldap recreate alice`" in bed.message(USER, "alice")
@@ -42,7 +42,7 @@ def test_no_restart_edit_pause_dry_run_or_new_hash_key_brings_the_account_back(a
     assert not Directory(bed).has_user("alice")
 
 
-def test_the_annotation_creates_the_account_once():
+def test_recreate_annotation_recreates_deleted_account_only_once():
     bed = deleted_alice()
     bed.annotate(USER, "alice", RECREATE_ANNOTATION, status(bed)["uuid"])
     bed.run(20, step=10)
@@ -53,6 +53,6 @@ def test_the_annotation_creates_the_account_once():
     assert bed.ready(USER, "alice") == DELETED
 
 
-def test_an_applications_account_is_created_again():
+def test_deleted_account_with_generate_policy_is_recreated_automatically():
     bed = deleted_alice("Generate")
     assert bed.login("alice", password_in(bed, "alice-password")) == 200

@@ -1,4 +1,4 @@
-"""A deletion that cannot finish now waits and says for what. Access that stays gets a Warning."""
+"""Tests deletions that have to wait, and the warnings about access that remains afterwards."""
 
 import pytest
 
@@ -22,7 +22,7 @@ def allow(bed, group):
 
 
 @pytest.mark.parametrize("annotation", ["paused", "dry-run"])
-def test_an_admins_deletion_waits_while_the_admin_group_is_suspended(bed, annotation):
+def test_admin_deletion_waits_while_admin_group_is_paused_or_in_dry_run(bed, annotation):
     allow(bed, ADMINS)
     joins(bed, "carol", [])
     Directory(bed).add("carol", "lldap_admin")
@@ -38,7 +38,7 @@ def test_an_admins_deletion_waits_while_the_admin_group_is_suspended(bed, annota
 
 
 @pytest.mark.parametrize("has_secret", [True, False])
-def test_a_withdrawn_deletion_repairs_the_password_or_says_that_it_cannot(bed, has_secret):
+def test_switching_to_retain_during_deletion_restores_password_or_warns(bed, has_secret):
     def lose_deletions(call, forward):
         if call.operation == "deleteUser":
             raise ConnectionLostError(sent=False)
@@ -63,7 +63,7 @@ def test_a_withdrawn_deletion_repairs_the_password_or_says_that_it_cannot(bed, h
     assert any("replaced its password" in each for each in warnings(bed, "Retained")) != has_secret
 
 
-def test_a_retained_disabled_account_leaves_a_group_that_it_was_just_added_to(bed):
+def test_deleting_disabled_user_removes_retained_account_from_newly_added_group(bed):
     Directory(bed).make_group("vpn")
     bed.user("dana", disabled=True, deletionPolicy="Retain")
     bed.until(lambda: bed.ready("LldapUser", "dana") == ("True", "Disabled"))
@@ -74,7 +74,7 @@ def test_a_retained_disabled_account_leaves_a_group_that_it_was_just_added_to(be
 
 
 @pytest.mark.parametrize("is_taken", [True, False])
-def test_an_account_that_is_enabled_and_retained_at_once_needs_its_address(bed, is_taken):
+def test_retained_account_enabled_during_deletion_stays_disabled_if_email_is_taken(bed, is_taken):
     bed.user("erin", email="erin@example.com")
     bed.user("dana", disabled=True, deletionPolicy="Retain")
     bed.until(lambda: bed.ready("LldapUser", "dana") == ("True", "Disabled"))
@@ -101,7 +101,7 @@ def test_an_account_that_is_enabled_and_retained_at_once_needs_its_address(bed, 
         ("GenerateOnce", False, NO_PASSWORD),
     ],
 )
-def test_the_dry_run_of_a_deletion_that_enables_says_whether_a_password_is_set(
+def test_dry_run_predicts_password_change_when_user_is_enabled_and_deleted_together(
     bed, policy, has_secret, words
 ):
     if has_secret:
@@ -120,7 +120,7 @@ def test_the_dry_run_of_a_deletion_that_enables_says_whether_a_password_is_set(
     assert (logs_in, was_warned) == (words != NO_PASSWORD, words == NO_PASSWORD)
 
 
-def test_a_schema_waits_for_a_paused_object_that_declares_the_same(bed):
+def test_schema_deletion_waits_while_identical_schema_is_paused(bed):
     bed.schema("room", deletionPolicy="Delete")
     becomes(bed, "LldapAttributeSchema", "user-room")
     spec = bed.get("LldapAttributeSchema", "user-room")["spec"]
@@ -135,7 +135,7 @@ def test_a_schema_waits_for_a_paused_object_that_declares_the_same(bed):
 
 
 @pytest.mark.parametrize("spec", [{}, {"deletionPolicy": "Retain"}], ids=["adopted", "retained"])
-def test_a_group_that_stays_warns_that_it_no_longer_follows_its_includes(bed, spec):
+def test_retained_group_warns_that_include_groups_no_longer_applies(bed, spec):
     Directory(bed).make_group("vpn")
     bed.start()
     make_groups(bed, "team")
@@ -149,7 +149,7 @@ def test_a_group_that_stays_warns_that_it_no_longer_follows_its_includes(bed, sp
     assert "even when they leave team" in warning
 
 
-def test_what_is_retained_warns_that_it_no_longer_expires(bed):
+def test_retained_user_and_membership_warn_that_expires_at_no_longer_applies(bed):
     spec = {"deletionPolicy": "Retain", "expiresAt": "2999-01-01"}
     make_groups(bed, "oncall")
     joins(bed, "ana", [], **spec)
