@@ -1,6 +1,7 @@
-"""Changes values in the text of a YAML document, and leaves all other characters as they are.
+"""Changes values in the text of a YAML document, and preserves the rest of the text.
 
-Libraries that load and dump with comments indent anew, and drop the comments of a removed entry.
+The text is edited directly because YAML libraries that preserve comments still change the
+indentation, and drop the comments of a removed entry.
 """
 
 import bisect
@@ -17,11 +18,17 @@ from controller.commands.writing.manifest import block_lines, flow_text
 
 
 class NotEditableError(Exception):
-    """The edit would change more than it should. The message says what is in the way."""
+    """Raised if a YAML document cannot be edited without damaging other parts of it.
+
+    The message names the obstacle. It continues the sentence "it cannot be edited in place, ...".
+    """
 
 
 def edit_document(document: Document, wanted: object) -> str:
-    """Return the document's text changed to `wanted`. Raises NotEditableError."""
+    """Return the document's text, edited so that it parses to the value `wanted`.
+
+    Raise NotEditableError if that is not possible, for example because of a YAML anchor.
+    """
     with suppress(yaml.YAMLError):
         text = _Editor(document).edit(wanted)
         if next(read_documents(text)).value == wanted:
@@ -30,7 +37,10 @@ def edit_document(document: Document, wanted: object) -> str:
 
 
 class _Editor:
-    """Makes one edit. Comments in what is removed or replaced move to lines of their own."""
+    """Edits the text of one YAML document. An instance can be used only once.
+
+    YAML comments inside a removed or replaced value are kept, on lines of their own.
+    """
 
     def __init__(self, document: Document) -> None:
         self._document = document
@@ -97,7 +107,8 @@ class _Editor:
         if is_flow and re.search(r"\n|[\s\[,]\*\w", self._text[start:end]):
             raise NotEditableError("as JSON or flow style would lose its line breaks or aliases")
         text = json.dumps(new, ensure_ascii=False) if self._document.is_json else flow_text(new)
-        # After a bare colon, and for a list whose dashes stand right below their key.
+        # The new value needs a leading space if it directly follows the key's colon. It also needs
+        # one if it replaces a block list whose dashes are not indented below their key.
         gap = " " if start == end or _is_block(node) else ""
         self._rescue_comments(start, end)
         self._splices.append((start, end, gap + text))
@@ -130,7 +141,11 @@ class _Editor:
         return self._text.find("\n", self._end(node)) + 1
 
     def _end(self, node: yaml.Node) -> int:
-        """Return the index after the node. The parser's own mark is after following comments."""
+        """Return the index in the text just after the last character of the node's value.
+
+        PyYAML's `end_mark` of a block collection is too late, because it includes following
+        comments.
+        """
         if _is_block(node):
             last = node.value[-1]
             return max(map(self._end, last if isinstance(last, tuple) else [last]))

@@ -1,4 +1,4 @@
-"""Finds the manifests that an output folder has already, wherever people have moved them."""
+"""Indexes the manifests in an output folder, so that they are found even in renamed files."""
 
 import codecs
 from collections import Counter, defaultdict
@@ -60,7 +60,10 @@ _TARGETS: Final = {kind.kind: targets_of(kind) for kind in KINDS}
 
 
 class File:
-    """The documents of one file. With an `error` it must not be written."""
+    """A manifest file, parsed into its YAML documents.
+
+    If `error` is set, the file could not be read or parsed completely and must not be overwritten.
+    """
 
     def __init__(self, path: Path) -> None:
         self.path = path
@@ -75,17 +78,17 @@ class File:
             self.error = error
 
     def describe_error(self) -> str | None:
-        """Say where and why the file cannot be read, or return None if it can."""
+        """Return the path, line and cause of the file's read error, or None if it has no error."""
         return f"{self.path}:{self.error.line or 1}: {self.error}" if self.error else None
 
     def encode(self, text: str) -> bytes:
-        """Encode a text as the file is encoded."""
+        """Encode `text` with the same encoding and byte order mark as the original file."""
         return self._byte_order_mark + text.encode(_ENCODINGS.get(self._byte_order_mark, "utf-8"))
 
 
 @dataclass(frozen=True, slots=True, eq=False, repr=False)
 class ExistingManifest:
-    """An object in a file."""
+    """A Kubernetes object that is declared in the output folder, with its file and document."""
 
     file: File
     document: Document
@@ -93,7 +96,7 @@ class ExistingManifest:
 
     @property
     def namespace(self) -> str:
-        """The namespace, or "" if it is left to Kustomize, kubectl or a variable."""
+        """The metadata.namespace, or "" if it is missing or invalid (such as a variable)."""
         try:
             return values.namespace(str(self.body["metadata"].get("namespace") or ""))
         except ValueError:
@@ -107,7 +110,11 @@ class ExistingManifest:
 
 @dataclass(frozen=True, slots=True)
 class Unread:
-    """A file that may hold any object, or one of which only the kind and name can be read."""
+    """A file that may declare objects but cannot be understood, for example if it is encrypted.
+
+    `kind` and `name` are set if the object's kind and metadata are readable although its spec is
+    encrypted. Otherwise they are empty, and the file may declare any object.
+    """
 
     path: Path
     why: str
@@ -115,7 +122,10 @@ class Unread:
     name: str = ""
 
     def seems_to_hold(self, kind: str, name: str) -> bool:
-        """Tell by the object's metadata, or else by a path such as users/ben.sops.yaml."""
+        """Return whether the file probably declares the object with this kind and name.
+
+        If the file's metadata is unreadable, guess from its path, such as users/ben.sops.yaml.
+        """
         if self.kind:
             return (self.kind, self.name) == (kind, name)
         others = set(FOLDERS.values()) - {FOLDERS[kind]}
@@ -123,10 +133,18 @@ class Unread:
 
 
 class Existing:
-    """Finds an object by what it stands for in lldap, and a Secret by its name."""
+    """An index of the manifests that the output folder already has.
+
+    The operator's objects are indexed by kind and name in lldap, such as spec.username. Secrets are
+    indexed by metadata.name.
+    """
 
     def __init__(self, folder: Path | None = None, instance: str = "") -> None:
-        """Read the manifests of a folder or of one file, if there is any. Raises OSError."""
+        """Read the manifests in `folder`, which may also be a single file.
+
+        The index is empty if `folder` is None or does not exist. Raise OSError if the folder cannot
+        be listed.
+        """
         paths = list(walk_files(folder)) if folder and is_dir(folder) else []
         if folder and folder.is_file():
             paths, folder = [folder], folder.parent
@@ -134,7 +152,7 @@ class Existing:
         self.files = {path: File(path) for path in paths if path.suffix.lower() in SUFFIXES}
         self._objects: dict[tuple[str, ...], list[ExistingManifest]] = defaultdict(list)
         self.stale: list[ExistingManifest] = []
-        """The objects for which `match` has found nothing."""
+        """The manifests whose account, group, membership or attribute `match` did not find."""
         self.unread = [
             Unread(path, "it is encrypted, or a template")
             for path in paths
@@ -168,7 +186,11 @@ class Existing:
             self.unread.append(Unread(path, "its apiVersion, kind or metadata has a mistake"))
 
     def find_unread(self, *kinds: str) -> list[Unread]:
-        """Return the unread files that may hold such objects, without those of other programs."""
+        """Return the unreadable files that may declare an object of one of these kinds.
+
+        An unencrypted file that mentions none of the operator's kinds is skipped, because it
+        probably belongs to another program.
+        """
         return [
             each
             for each in self.unread
@@ -179,23 +201,31 @@ class Existing:
         ]
 
     def describe_hidden(self, kind: str, namespace: str, name: str) -> str | None:
-        """Name the unread file that seems to hold an object."""
-        # A broken file at the object's own path stops the writing, which names its mistake.
+        """Return a message naming an unreadable file that seems to declare the object, or None."""
+        # Ignore a broken file at the very path where the object would be written. `Folder` refuses
+        # to overwrite that file anyway, and reports its own error.
         own = (namespace, FOLDERS[kind], f"{name}.yaml")
         others = (e for e in self.unread if e.why == _ENCRYPTED or e.path.parts[-3:] != own)
         found = next((each for each in others if each.seems_to_hold(kind, name)), None)
         return f"{found.path} may hold it, and cannot be read ({found.why})" if found else None
 
     def match(self, source: Directory) -> None:
-        """Find out which objects are stale, and what those with a variable for a name stand for."""
+        """Compare the folder's manifests with the entries of lldap or of a bootstrap folder.
+
+        A manifest whose entry is missing from `source` is added to `stale`. A manifest with a
+        variable in its name, such as `username: ${ADMIN}`, is instead indexed under the name of the
+        entry that it matches, provided that exactly one entry matches.
+        """
         if not self._objects:
             return
         known = dict(_identities(source))
-        # A disabled account is in none of its declared groups.
+        # A disabled account has been removed from its groups, so its LldapMemberships are not stale
+        # even though lldap lacks those memberships.
         dormant = tuple(pair(user.id, "") for user in source.users if has_disabled_address(user))
         for identity, objects in list(self._objects.items()):
             kind, lldap_name = identity[0], identity[-1]
-            is_patch = not any(identity[1:])  # It has no name in lldap.
+            # A manifest whose spec names nothing in lldap is assumed to be a Kustomize patch.
+            is_patch = not any(identity[1:])
             if kind == SECRET or is_patch or identity in known or lldap_name.startswith(dormant):
                 continue
             if not variables_in(lldap_name):
@@ -215,12 +245,17 @@ class Existing:
                     self._objects[meant[0]].append(written)
 
     def objects(self, *kinds: str) -> list[ExistingManifest]:
-        """Return the instance's objects of some kinds, or of all."""
+        """Return the indexed manifests of the given kinds, or of all kinds if none is given."""
         found = dict.fromkeys(each for objects in self._objects.values() for each in objects)
         return [each for each in found if not kinds or each.body["kind"] in kinds]
 
     def usual_namespace(self) -> str | None:
-        """Return the namespace of the kustomization, else that of most people and groups."""
+        """Return the default namespace for new objects in this folder, or None if there is no clue.
+
+        This is the namespace that the folder's kustomization sets. Without that, it is the most
+        common namespace of the LldapUsers and LldapGroups, ignoring applications and built-in
+        groups.
+        """
         if self.repository and (namespace := self.repository.namespace()):
             return namespace
         counts = Counter(
@@ -233,19 +268,23 @@ class Existing:
         return max(sorted(counts), key=counts.__getitem__, default=None)
 
     def find_copies(self, written: ExistingManifest) -> list[ExistingManifest]:
-        """Find the objects that stand for the same as a written one, which is among them."""
+        """Return `written` and all other manifests with the same kind and name in lldap."""
         return self._objects[_identity(written.body)]
 
     def find_all(self, entry: Entry) -> list[ExistingManifest]:
-        """Find the objects for an account or group."""
+        """Return all manifests in the folder that declare this lldap account or group."""
         return self._objects.get((kind_of(entry).kind, name_of(entry)), [])
 
     def find_entry(self, entry: Entry) -> ExistingManifest | None:
-        """Find an object for an account or group."""
+        """Return the first manifest in the folder that declares this account or group, or None."""
         return next(iter(self.find_all(entry)), None)
 
     def find_object(self, resource: Resource) -> ExistingManifest | None:
-        """Find an object by its name in lldap, or by its own if a variable hides that name."""
+        """Return the folder's manifest for an object from the cluster, or None.
+
+        Match by metadata.name first, because a variable may hide the manifest's name in lldap. Fall
+        back to matching by the name in lldap.
+        """
         by_name = (
             each
             for each in self.objects(resource.kind)
@@ -256,9 +295,14 @@ class Existing:
         return next(by_name, None) or self.find(resource.raw, resource.namespace)
 
     def find(self, body: Mapping[str, Any], namespace: str) -> ExistingManifest | None:
-        """Find the written form of a manifest, preferring its namespace and usual folder."""
+        """Return the folder's manifest with the same kind and name in lldap as `body`, or None.
+
+        Among several matches, prefer a manifest in `namespace`, and then a manifest in the usual
+        subfolder for its kind, such as users/.
+        """
         found = self._objects.get(_identity(body), [])
-        if body["kind"] in {SECRET, "LldapMembership"}:  # they count only beside their user
+        # A Secret or LldapMembership matches only in the namespace of its LldapUser.
+        if body["kind"] in {SECRET, "LldapMembership"}:
             found = [each for each in found if each.namespace in {namespace, ""}]
         usual = FOLDERS[body["kind"]]
         return min(
@@ -269,7 +313,11 @@ class Existing:
 
 
 def _identities(source: Directory) -> Iterator[tuple[tuple[str, ...], str]]:
-    """Yield all that an object can stand for; an account or group with its object's likely name."""
+    """Yield the index key of each account, group, membership and attribute in `source`.
+
+    Each key is paired with the likely metadata.name of its object, which is "" for memberships and
+    attributes. Accounts and groups in the recycle bin are skipped.
+    """
     entries: list[Entry] = [*source.users, *source.groups]
     for entry in entries:
         if not recycle_state(entry):

@@ -1,4 +1,4 @@
-"""Says what is left to do by hand in a folder after manifests were written into it."""
+"""Reports the steps that remain to be done by hand after manifests were written to a folder."""
 
 from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
@@ -13,10 +13,11 @@ from controller.commands.writing.report import Report
 
 
 def note_new_files(paths: Mapping[Path, Manifest], existing: Existing, report: Report) -> None:
-    """Name the files that were added to a folder, and say what they lack."""
+    """List the new files, and warn if they need encryption, variables or a kustomization entry."""
     if not paths:
         return
-    # The first export of a large lldap would fill the screen. Later ones must hide no leaver.
+    # Shorten the list if the folder had no manifests, because a first export would fill the screen.
+    # Later, list every new file, so that a new file for a person who has left is noticed.
     names = sorted(map(str, paths))
     report.say("\n".join(f"new: {e}" for e in (names if existing.files else [list_names(names)])))
     for text in existing.repository.describe_new(paths) if existing.repository else ():
@@ -45,7 +46,11 @@ def note_new_files(paths: Mapping[Path, Manifest], existing: Existing, report: R
 def note_stale_files(
     made: Sequence[Manifest], content: Content, existing: Existing, report: Report
 ) -> None:
-    """Name the files whose entry is gone, and the memberships that spec.groups has replaced."""
+    """Report the existing manifests that may be obsolete.
+
+    These are manifests whose entry is missing from lldap or from the bootstrap folder, and
+    LldapMemberships that now duplicate a name in the LldapUser's spec.groups.
+    """
     if content.whole is None:
         if stale := _paths(
             e for e in existing.stale if e.file.path.parent.name in FOLDERS.values()

@@ -1,4 +1,4 @@
-"""Finds out which accounts, groups, memberships and attributes have objects already."""
+"""Looks up the Kubernetes objects that already exist for lldap's entries."""
 
 from collections.abc import Iterable
 
@@ -19,9 +19,10 @@ from lldap import Group, User
 
 
 class LiveObjects:
-    """Knows the objects of the namespaces that the operator watches.
+    """An index of the operator's objects in the namespaces that the operator watches.
 
-    Without `settings` the cluster was not read, and only the operator's attributes in lldap tell.
+    If `settings` is None, the cluster was not read. The methods then rely on the owner attributes
+    in lldap, and assume that each owner still exists.
     """
 
     def __init__(
@@ -35,7 +36,8 @@ class LiveObjects:
         self._by_key: dict[tuple[str, str], Resource] = {}
         self._by_lldap_name: dict[tuple[str, str], Resource] = {}
         for kind, resource in objects:
-            if not attributes:  # Pictures would fill the memory.
+            # Drop spec.attributes unless the caller needs it, because avatars use a lot of memory.
+            if not attributes:
                 resource.spec.pop("attributes", None)
             resource.metadata.pop("managedFields", None)
             self._by_key[kind.kind, resource.key] = resource
@@ -52,33 +54,40 @@ class LiveObjects:
     def read(
         cls, rest: RestClient, settings: Settings, *, attributes: bool = False
     ) -> "LiveObjects":
-        """List the objects. Raises what the REST client raises."""
+        """List the operator's objects in the watched namespaces. API errors are not caught."""
         scopes = [None] if settings.namespaces is None else sorted(settings.namespaces)
         objects = (each for scope in scopes for each in listed(rest, scope))
         return cls(settings, objects, attributes=attributes)
 
     def state(self, entry: Entry) -> OwnerState:
-        """Return whose the entry is."""
+        """Classify the ownership of an lldap account or group, such as owned, abandoned or free."""
         is_owned = self.owner(entry) is not None
         is_named = self.find_by_lldap_name(kind_of(entry), name_of(entry)) is not None
         return owner_state(entry, self.settings, is_owned=is_owned, is_named=is_named)
 
     def has_object(self, entry: Entry) -> bool:
-        """Tell whether an object owns or names the entry. An owner that is out of sight counts."""
+        """Return whether an object owns the lldap account or group, or names it in its spec.
+
+        An owner that cannot be checked, such as an object in another cluster, is assumed to exist.
+        """
         return self.state(entry) not in {OwnerState.FREE, OwnerState.ABANDONED}
 
     def has_membership(self, user: User, group: Group) -> bool:
-        """Tell whether an LldapMembership that somebody wrote names the two."""
+        """Return whether an explicit (not generated) LldapMembership names this user and group."""
         return (
             self.find_by_lldap_name(LLDAP_MEMBERSHIP, pair(user.id, group.display_name)) is not None
         )
 
     def find_by_lldap_name(self, kind: Kind, lldap_name: str) -> Resource | None:
-        """Return an object of this instance for that name in lldap, preferring the owner."""
+        """Return this instance's object that declares the given name in lldap, or None.
+
+        If several objects declare the name, prefer an object that has recorded a uuid in its
+        status.
+        """
         return self._by_lldap_name.get((kind.kind, lldap_name))
 
     def owner(self, entry: Entry) -> Resource | None:
-        """Return the object that the entry's owner attribute names."""
+        """Return the object that the entry's owner attribute names, or None if it is unknown."""
         owner_attr = parse_owner(entry.attributes)
         if not isinstance(owner_attr, OwnerAttribute):
             return None
@@ -86,12 +95,12 @@ class LiveObjects:
         return found if found is not None and found.uid == owner_attr.uid else None
 
     def is_gone(self, entry: Entry) -> bool:
-        """Tell whether the entry's owner attribute names an object that is known to be deleted."""
+        """Return whether the entry's owner attribute names an object that no longer exists."""
         is_owned = self.owner(entry) is not None
         return owner_state(entry, self.settings, is_owned=is_owned) is OwnerState.ABANDONED
 
     def admits(self, group: Group, namespace: str) -> bool:
-        """Tell whether the group's object is known to be open to the namespace."""
+        """Return whether the group's LldapGroup is known to accept members from `namespace`."""
         found = self.owner(group) or self.find_by_lldap_name(LLDAP_GROUP, name_of(group))
         if found is not None:
             return allows(found, namespace)
@@ -103,7 +112,7 @@ class LiveObjects:
         )
 
     def built_in(self, group: str) -> Resource | None:
-        """Return the object of a built-in group."""
+        """Return the LldapGroup of a built-in group such as lldap_admin, or None if unknown."""
         if self.settings is None:
             return None
         name = virtual_name(self.settings.instance, group)
@@ -112,7 +121,10 @@ class LiveObjects:
         )
 
     def is_recorded_here(self, reason: Grant, instance: str) -> bool:
-        """Tell whether this operator may have recorded the reason, and so means its namespace."""
+        """Return whether this operator, rather than another installation, may have made the grant.
+
+        The namespace in another installation's grant may refer to a different cluster.
+        """
         if reason.author is None:
             return True
         if self.settings is None:
@@ -120,7 +132,11 @@ class LiveObjects:
         return self.settings.is_responsible_for(*reason.author)
 
     def taken_names(self, namespace: str, entries: Iterable[Entry]) -> dict[str, dict[str, str]]:
-        """Return by kind the names of the namespace's objects, with the entry that each owns."""
+        """Return the object names that are in use in `namespace`, grouped by kind.
+
+        Each object name maps to the name of the lldap account or group that the object owns, or to
+        "" if it owns none.
+        """
         taken: dict[str, dict[str, str]] = {}
         for (kind, _), each in self._by_key.items():
             if each.namespace == namespace:

@@ -1,4 +1,4 @@
-"""Writes one manifest as YAML, and removes from it what the API server would refuse."""
+"""Formats a manifest as YAML, and removes the fields that the API server would reject."""
 
 import json
 import re
@@ -14,8 +14,9 @@ from controller.commands.terminal.text import quoted
 from controller.commands.writing.report import Report
 from controller.harness import Resource
 
-SECRET: Final = "Secret"  # noqa: S105 - the name of a kind
-KINDS: Final = {  # in words
+SECRET: Final = "Secret"  # noqa: S105 - This is a Kubernetes kind, not a password.
+# The word for each kind, which is used in messages and in the names of subfolders.
+KINDS: Final = {
     "LldapAttributeSchema": "attribute schema",
     "LldapGroup": "group",
     "LldapUser": "user",
@@ -23,21 +24,25 @@ KINDS: Final = {  # in words
     SECRET: "Secret",
 }
 LARGEST_OBJECT: Final = 1_000_000
-"""Bytes of JSON. etcd takes 1.5 MiB, managedFields and status included."""
+"""The size limit of a manifest, in bytes of JSON.
 
-# Letters first, so that it is neither a number nor a date; what else YAML 1.1 reads as no text.
+It leaves room for managedFields and the status within etcd's limit of 1.5 MiB.
+"""
+
+# A string is written without quotes if it matches _PLAIN and is not in _WORDS. The leading letter
+# rules out numbers and dates. YAML 1.1 would parse the _WORDS as booleans or null.
 _PLAIN: Final = re.compile(r"[A-Za-z][A-Za-z0-9._/@+-]*", re.ASCII)
 _WORDS: Final = frozenset({"true", "false", "yes", "no", "on", "off", "null", "y", "n"})
 
 
 class Commented(str):
-    """A value that is written with a comment after it."""
+    """A string that is followed by a `# comment` when it is written to a YAML manifest."""
 
     __slots__ = ("comment",)
     comment: str
 
     def __new__(cls, value: str, comment: str = "") -> Self:
-        """Return a text that equals `value`."""
+        """Create a string that equals `value` and carries `comment`."""
         text = super().__new__(cls, value)
         text.comment = comment
         return text
@@ -45,12 +50,16 @@ class Commented(str):
 
 @dataclass(frozen=True, slots=True)
 class Manifest:
-    """Holds one object. Its repr hides the body, which may hold a password."""
+    """A generated Kubernetes object. Its repr omits the body, which may contain a password."""
 
     body: dict[str, Any]
     comment: str = ""
     replaces: Resource | None = None
-    """The object in the cluster that stands for the same, if the folder has no file for it."""
+    """The object in the cluster that applying this manifest would replace.
+
+    It is None if no such object is known, or if the output folder already has a file for the
+    object.
+    """
 
     def __repr__(self) -> str:
         return f"<Manifest {self.kind} {self.namespace}/{self.name}>"
@@ -75,21 +84,21 @@ class Manifest:
         return document(self.body, self.comment)
 
 
-# --- text ---------------------------------------------------------------------------------------
+# --- Formatting as YAML ---------------------------------------------------------------------------
 
 
 def document(manifest: dict[str, Any], comment: str = "") -> str:
-    """Write one YAML document, with the keys in the order of `manifest`.
+    """Format a manifest as one YAML document, keeping the order of its keys.
 
-    Made here, since a general emitter wraps and quotes otherwise from one version to the next,
-    and takes a second for a picture: the output has to diff well.
+    The output must be stable, so that diffs stay small. A YAML library is not used because its
+    wrapping and quoting change between versions, and because it needs a second for one avatar.
     """
     lines = ["---", f"# {comment}"] if comment else ["---"]
     return "\n".join([*lines, *block_lines(manifest), ""])
 
 
 def block_lines(entries: dict[str, Any] | list[Any], indent: str = "") -> list[str]:
-    """Write a mapping or list with one entry per line."""
+    """Format a mapping or list in YAML block style, and return the lines."""
     lines = []
     if isinstance(entries, list):
         for item in entries:
@@ -106,7 +115,7 @@ def block_lines(entries: dict[str, Any] | list[Any], indent: str = "") -> list[s
 
 
 def flow_text(value: object) -> str:
-    """Write a value on one line."""
+    """Format a value in YAML flow style, on one line."""
     if isinstance(value, dict):
         return "{" + ", ".join(f"{_scalar(k)}: {flow_text(v)}" for k, v in value.items()) + "}"
     return f"[{', '.join(map(flow_text, value))}]" if isinstance(value, list) else _scalar(value)
@@ -118,15 +127,16 @@ def _nests(value: object) -> bool:
 
 def _scalar(value: object) -> str:
     if not isinstance(value, str):
-        return json.dumps(value)  # true, false, {} and []
+        # JSON and YAML have the same syntax for true, false, {} and [].
+        return json.dumps(value)
     if _PLAIN.fullmatch(value) and value.lower() not in _WORDS:
         return value
     return quoted(value)
 
 
-# --- what the API server takes ------------------------------------------------------------------
+# --- Removing invalid fields --------------------------------------------------------------------
 
-# What to do about a field that an object cannot be without.
+# The advice to print when a required field has a value that the CRD rejects, by field.
 _REQUIRED: Final = {
     "spec.username": "lldap cannot rename an account: make another one, or keep this one by hand",
     "spec.email": "change it, then do this again",
@@ -137,9 +147,10 @@ _PATH: Final = re.compile(r"spec\.(\w+)(?:\[(\d+)\])?.*")
 
 
 def fit(kind: Kind, manifest: dict[str, Any], label: str, report: Report) -> bool:
-    """Take out of `manifest` what its CRD refuses; False if it cannot do without.
+    """Remove the optional fields that the API server would reject from `manifest`, in place.
 
-    `words` name it in the report, which learns of each thing that is left out.
+    Return False if a required field is invalid, so that the manifest cannot be used. Each omission
+    is reported to `report`, where `label` names the object.
     """
     spec = manifest["spec"]
     while (error := _refusal(kind, spec)) is not None:
@@ -164,11 +175,12 @@ def _refusal(kind: Kind, spec: dict[str, Any]) -> InvalidSpec | None:
 
 
 def _dropped(kind: Kind, spec: dict[str, Any], path: str) -> str:
-    """Remove the field that breaks a rule and return its name, or "" if it is required."""
+    """Remove the invalid field at `path` and return its name. Return "" if it must be kept."""
     found = _PATH.fullmatch(path)
     assert found is not None, "every path of a spec begins with spec."
     name, index = found.groups()
-    if name == "attributes":  # without an index there are too many
+    # An error without an index means that the list is too long, so drop the last attribute.
+    if name == "attributes":
         entry = spec[name].pop(-1 if index is None else int(index))
         return f"attribute {quoted(entry['name'])}"
     if kind is not LLDAP_USER or name not in PROFILE_FIELDS:
@@ -178,7 +190,7 @@ def _dropped(kind: Kind, spec: dict[str, Any], path: str) -> str:
 
 
 def _shrink(manifest: dict[str, Any], label: str, report: Report) -> None:
-    """Leave out the largest values until the object can be stored: pictures, that is."""
+    """Remove the largest attributes, usually avatars, until the object is small enough for etcd."""
     entries = manifest["spec"].get("attributes")
     while entries and (size := len(orjson.dumps(manifest))) > LARGEST_OBJECT:
         entry = max(entries, key=lambda entry: sum(map(len, entry["value"])))

@@ -1,4 +1,4 @@
-"""Builds the manifests for the content of lldap or of a bootstrap folder."""
+"""Builds manifests for the accounts, groups and attributes of lldap or of a bootstrap folder."""
 
 import base64
 from collections.abc import Collection, Iterator, Mapping, Sequence
@@ -39,7 +39,7 @@ from controller.ownership.formerowner import former_emails
 from lldap import Attributes, AttributeSchema, Directory, GroupWithMembers, Target, User
 from lldap.names import BUILT_IN_GROUPS, LLDAP_ADMIN, group_key, member_of_problem
 
-PASSWORD_KEY: Final = "password"  # noqa: S105 - the name of a key
+PASSWORD_KEY: Final = "password"  # noqa: S105 - This is a key in a Secret, not a password.
 _FILL_IN: Final = f'Empty: put the password into its key "{PASSWORD_KEY}".'
 _KEEPS_SOME: Final = "the manifest of a built-in group keeps the namespaces that have members in it"
 _KEEPS_NOTHING: Final = (
@@ -48,11 +48,14 @@ _KEEPS_NOTHING: Final = (
 )
 
 
-# --- what is to become objects, and where -------------------------------------------------------
+# --- Inputs for building manifests --------------------------------------------------------------
 
 
 class Restored(NamedTuple):
-    """The object for an entry of the recycle bin, with the fields that the bin remembers."""
+    """The namespace, name and spec of an object that restores an entry from the recycle bin.
+
+    `spec` has only the fields that could be recovered from lldap.
+    """
 
     namespace: str
     name: str
@@ -61,15 +64,16 @@ class Restored(NamedTuple):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Content:
-    """What lldap holds or is to hold, without the operator's own account.
+    """The accounts, groups and attributes to build manifests for, without the operator's account.
 
-    The `groups_without_manifest` are only named by their members.
+    The groups in `groups_without_manifest` get no LldapGroup, but their memberships are declared.
 
-    `passwords` by user: b"" is one that somebody has to fill in before the operator uses it, None
-    one whose Secret somebody makes. Of who is not there the operator leaves the password alone.
+    `passwords` maps a username to the password for its Secret. The value b"" produces an empty
+    Secret to fill in by hand. None produces only a reference to a Secret that must be created by
+    hand. An account that is not listed gets a policy that leaves its password alone.
 
-    `includes` has, by group, the names of the groups that it is known to include. With
-    `has_all_memberships` its users are in no group but those that it has.
+    `includes` maps a group to the names for its spec.includeGroups. `has_all_memberships` is True
+    if the source declares every membership of its users, as a bootstrap folder does.
     """
 
     directory: Directory
@@ -79,55 +83,63 @@ class Content:
     disabled: Collection[str] = ()
     includes: Mapping[str, Collection[str]] = field(default_factory=dict)
     as_read: Sequence[Entry] = ()
-    """The users and groups with all their attributes, if they were read from lldap."""
+    """The selected accounts and groups with all their attributes. Empty for a bootstrap folder."""
     omitted_memberships: Collection[tuple[str, str]] = ()
-    """The memberships that get no manifest, each as a user and the key of a group."""
+    """The memberships to leave out of the manifests, as (username, normalized group name)."""
     omitted_schemas: Collection[str] = ()
-    """The claims of the attributes that get no manifest."""
+    """The attributes that get no LldapAttributeSchema, each in the form `target/name`."""
     allowed_namespaces: Mapping[str, Collection[str]] = field(default_factory=dict)
-    """The namespaces that each group has to go on allowing."""
+    """For each group, the namespaces that spec.allowedNamespaces must list to keep its members."""
     live_objects: LiveObjects = field(default_factory=LiveObjects)
     once_created: Collection[str] = ()
     """The uuids of the accounts and groups that an operator has created."""
     taken_names: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
-    """By kind, the names of the objects that exist, each with the name in lldap that it owns."""
+    """The object names in use, by kind. Each maps to the name of the lldap entry that it owns."""
     deletion_policy: DeletionPolicy | None = None
-    """The policy that was asked for, of all users and groups."""
+    """The deletionPolicy that the command line requested for all users and groups, if any."""
     has_guards: bool | None = None
-    """Whether the operator holds mass deletions. Only `adopt` asks, and states each policy."""
+    """Whether the operator's guard against mass deletion is enabled.
+
+    Only `adopt` sets this field, which makes the new manifests state their deletionPolicy
+    explicitly. It is None for `export` and `import-bootstrap`.
+    """
     whole: Directory | None = None
-    """All of lldap, whatever was selected. A bootstrap folder has none."""
+    """All of lldap, including entries that were not selected. None for a bootstrap folder."""
     access_only: bool = False
     without_password: Collection[str] = ()
-    """The users to whom GenerateOnce would give a first password at once."""
+    """The accounts with no usable password, for which GenerateOnce would immediately set one."""
     restored: Mapping[str, Restored] = field(default_factory=dict)
-    """By uuid, the entries of the recycle bin that get a manifest."""
+    """The accounts and groups in the recycle bin that get a manifest to restore them, by uuid."""
 
     @property
     def source(self) -> Directory:
-        """All that lldap or the bootstrap folder has."""
+        """The full contents of lldap or of the bootstrap folder, including unselected entries."""
         return self.whole or self.directory
 
     @property
     def editable(self) -> frozenset[str]:
-        """The attributes that belong to a person's profile."""
+        """The names of the attributes that people may edit on their own account in lldap."""
         return editable_attributes(self.source.schema)
 
     @property
     def admins(self) -> frozenset[str]:
-        """The members of lldap_admin, also if that group was not selected."""
+        """The usernames of the members of lldap_admin, even if that group was not selected."""
         found = (e.members for e in self.source.groups if group_key(e.display_name) == LLDAP_ADMIN)
         return next(found, frozenset())
 
     @property
     def members(self) -> dict[str, frozenset[str]]:
-        """The ids of users, by the key of their group."""
+        """The usernames of each selected group's members, keyed by the normalized group name."""
         return {group_key(group.display_name): group.members for group in self.directory.groups}
 
 
 @dataclass(frozen=True, slots=True)
 class Place:
-    """The instance, the namespace of new objects, and that of the built-in groups' objects."""
+    """The operator instance and the namespaces that new manifests are written for.
+
+    `namespace` is the default for new objects. `virtual_namespace` holds the LldapGroups of lldap's
+    built-in groups.
+    """
 
     instance: str
     namespace: str
@@ -135,7 +147,7 @@ class Place:
     operator_namespace: str = ""
 
 
-# --- the objects --------------------------------------------------------------------------------
+# --- Building manifests -------------------------------------------------------------------------
 
 
 def manifests(
@@ -146,11 +158,11 @@ def manifests(
     groups_in_users: bool = False,
     existing: Existing | None = None,
 ) -> list[Manifest]:
-    """Build the manifests of `content` in a stable order, with dependencies first.
+    """Build the manifests for `content` in a stable order, with dependencies first.
 
-    With `groups_in_users` spec.groups of the users has the memberships, as far as there is room.
-    What is `existing` keeps its namespace, and a membership its form. The report learns what the
-    API does not take.
+    With `groups_in_users`, memberships are listed in spec.groups until that list is full, and the
+    rest become LldapMemberships. An object that the output folder (`existing`) already has keeps
+    its namespace. Values that the API server would reject are left out and reported.
     """
     making = _ManifestBuilder(content, place, report, existing or Existing())
     users = {each.body["spec"]["username"]: each for each in making.users()}
@@ -165,7 +177,7 @@ def manifests(
 
 
 def _add_to_groups(user: Manifest, group: str) -> bool:
-    """Write the group into the user's spec.groups, if that has room."""
+    """Append the group to the LldapUser's spec.groups. Return False if that list is full."""
     groups = user.body["spec"].setdefault("groups", [])
     if len(groups) == MAX_GROUPS:
         return False
@@ -221,12 +233,14 @@ class _ManifestBuilder:
             for made in self._group(key, label):
                 live = self._content.live_objects.built_in(key)
                 needed = {n for n in joining - {made.namespace} if not (live and allows(live, n))}
-                if needed or key not in BUILT_IN_GROUPS:  # the operator makes these itself
+                # The operator creates the LldapGroups of built-in groups itself. Such a group needs
+                # a manifest only if it must allow additional namespaces.
+                if needed or key not in BUILT_IN_GROUPS:
                     self._allow(made, key, needed, label)
                     yield made
 
     def _allow(self, group: Manifest, key: str, needed: set[str], label: str) -> None:
-        """Let the group allow the needed namespaces, and keep what is known of its object."""
+        """Set spec.allowedNamespaces to the `needed` namespaces and those already in use."""
         spec, live = group.body["spec"], self._content.live_objects.built_in(key)
         listed = names_in(live.spec, ALLOWED_NAMESPACES) if live else []
         guests = {*needed, *listed, *self._content.allowed_namespaces.get(key, ())}
@@ -305,14 +319,16 @@ class _ManifestBuilder:
         if user in self._content.passwords:
             spec["passwordSecretRef"] = {"name": f"{name}-password", "key": PASSWORD_KEY}
         elif self._content.access_only and user not in self._content.without_password:
-            # It leaves the password alone as Ignore does, and allows `reset-password`.
+            # Like Ignore, GenerateOnce leaves an existing password unchanged. Unlike Ignore, it
+            # lets an admin use the command `reset-password`.
             spec["passwordPolicy"] = PasswordPolicy.GENERATE_ONCE.value
         return spec
 
     def secrets(self, users: Mapping[str, Manifest]) -> Iterator[Manifest]:
         for key, user in users.items():
             password = self._content.passwords.get(key)
-            # An empty Secret must not take the place of one that the operator writes.
+            # Skip the Secret if the LldapUser in the cluster has a generated password. An empty
+            # Secret would take the place of the Secret that the operator writes.
             is_generated = user.replaces and user.replaces.spec.get("passwordPolicy") in GENERATING
             if password is not None and not is_generated:
                 yield _secret(user, password)
@@ -332,7 +348,9 @@ class _ManifestBuilder:
             known = written.body["spec"] if written else user.replaces.spec if user.replaces else {}
             names_groups = groups_in_users or self._content.access_only or "groups" in known
             for made in self._made(LLDAP_MEMBERSHIP, name, spec, label, user.namespace):
-                # A name in spec.groups would outlast the membership's expiry and its deletion.
+                # Keep an existing LldapMembership rather than move the group into spec.groups,
+                # where access would continue after the LldapMembership expired or was deleted.
+                # `groups_in_users` overrides this for a file without expiresAt.
                 there = self._existing.find(made.body, made.namespace)
                 stays = there and (not groups_in_users or there.body["spec"].get("expiresAt"))
                 if stays or made.replaces or not (names_groups and _add_to_groups(user, group)):
@@ -341,7 +359,11 @@ class _ManifestBuilder:
     def _made(
         self, kind: Kind, name: str, spec: dict[str, Any], label: str, namespace: str = ""
     ) -> Iterator[Manifest]:
-        """Yield the object, unless the API server would refuse it or an unread file has it."""
+        """Yield the object's manifest, or report why it gets none.
+
+        It gets none if the API server would reject it, or if an unreadable file in the output
+        folder (such as an encrypted file) seems to declare it already.
+        """
         namespace = namespace or self._namespace_of(kind, spec)
         live, sought = None, {"kind": kind.kind, "spec": spec}
         if not self._existing.find(sought, namespace):
@@ -407,7 +429,11 @@ def _entries(attributes: Attributes) -> list[dict[str, Any]]:
 
 
 def _secret(user: Manifest, password: bytes) -> Manifest:
-    """Build a user's Secret. An empty one has no key, so that applying it again keeps its data."""
+    """Build the password Secret of an LldapUser.
+
+    If `password` is empty, the Secret has no data at all. Applying the manifest again then does not
+    erase a password that was added in the cluster.
+    """
     name = user.body["spec"]["passwordSecretRef"]["name"]
     body: dict[str, Any] = {
         "apiVersion": "v1",

@@ -1,6 +1,7 @@
-"""Updates an object in a file when its source is read again.
+"""Updates an existing manifest with new values from lldap or from a bootstrap folder.
 
-Only what the source can tell, and was asked for, is changed. All else is the person's.
+A field changes only if the source has information about it, or if a flag asks for the change. Other
+fields, such as expiresAt, keep the values that were written by hand.
 """
 
 import base64
@@ -38,7 +39,7 @@ _KEPT_ANNOTATIONS = {PAUSED_ANNOTATION, DRY_RUN_ANNOTATION, SUCCESSOR_ANNOTATION
 
 
 class Merger:
-    """Merges the manifests of one `Content` into written objects."""
+    """Merges newly generated manifests into the manifests that the output folder already has."""
 
     def __init__(self, content: Content) -> None:
         self._schema = content.directory.schema
@@ -49,9 +50,10 @@ class Merger:
         self._editable = content.editable
 
     def merge(self, written: Spec, manifest: Manifest) -> tuple[Spec, list[str]]:
-        """Return the written object with the changes that the manifest brings.
+        """Return the existing object `written`, updated with the values of the new `manifest`.
 
-        Also return the fields that stay as they are, because their variables do not fit.
+        Also return the paths of the fields that could not be updated, because they contain a
+        variable that cannot expand to the new value.
         """
         if self._access_only and manifest.kind == LLDAP_USER.kind:
             written = {**written, "spec": self._convert(written["spec"], manifest.body["spec"])}
@@ -62,21 +64,30 @@ class Merger:
         return merged, misfits
 
     def merge_live(self, manifest: Manifest) -> Manifest:
-        """Return a manifest that keeps what only its object in the cluster says."""
+        """Return the manifest merged with the cluster object that it replaces, if there is one.
+
+        This preserves settings that lldap does not store, such as expiresAt or the pause
+        annotation.
+        """
         if (live := manifest.replaces) is None:
             return manifest
         metadata = dict(manifest.body["metadata"])
         if kept := {k: v for k, v in live.annotations.items() if k in _KEPT_ANNOTATIONS}:
             metadata["annotations"] = kept
         body, _ = self.merge({**manifest.body, "metadata": metadata, "spec": live.spec}, manifest)
-        # The API server sorts the fields, and a repeated export must give the same text.
+        # Restore the field order of the generated manifest. The API server sorts fields by name,
+        # which would make a repeated export produce different text.
         same = {k: v for k, v in manifest.body["spec"].items() if k in body["spec"]}
         return Manifest(
             {**body, "spec": same | {k: v for k, v in body["spec"].items() if v != same.get(k)}}
         )
 
     def _convert(self, spec: Spec, new: Spec) -> Spec:
-        """Leave the profile to its person. Without the policy, lldap would lose the values."""
+        """Convert an LldapUser's spec for `--access-only`, so that the person controls the profile.
+
+        Remove the profile fields and set profilePolicy. Without that policy, the operator would
+        delete the values of the removed fields from lldap.
+        """
         if not is_convertible(spec):
             return spec
         spec = without_profile(spec, self._editable) | {PROFILE_POLICY: new[PROFILE_POLICY]}
@@ -88,7 +99,8 @@ class Merger:
         if manifest.kind == SECRET:
             return _merge_secret(written, manifest)
         spec, new = dict(written["spec"]), manifest.body["spec"]
-        # Everybody's login may depend on an application's account, so its written policy stays.
+        # With --access-only, keep the deletionPolicy that an application's manifest already has.
+        # Deleting the application's account could break every login to that application.
         is_application = spec.get("passwordPolicy") == PasswordPolicy.GENERATE
         keeps_policy = self._access_only and is_application and spec.get("deletionPolicy")
         if self._is_policy_asked_for and "deletionPolicy" in new and not keeps_policy:
@@ -116,7 +128,9 @@ class Merger:
             spec["passwordSecretRef"] = new["passwordSecretRef"]
             if new["passwordPolicy"] != PasswordPolicy.IGNORE:
                 spec["passwordPolicy"] = new["passwordPolicy"]
-        if new.get("disabled"):  # only the file knows the address and groups to give back
+        # A lock-out has replaced the account's address and removed its groups in lldap. Keep the
+        # manifest's values, which are needed when the account is enabled again.
+        if new.get("disabled"):
             if not spec.get("expiresAt"):
                 spec["disabled"] = True
             return
@@ -137,7 +151,10 @@ class Merger:
 
 
 def _set_field(spec: Spec, name: str, value: object) -> None:
-    """Set or remove a field. A written empty value stays, since it declares that there is none."""
+    """Set the field to `value`, or remove the field if `value` is empty.
+
+    A field that is already empty is kept, because it explicitly declares that there is no value.
+    """
     if value:
         spec[name] = value
     elif spec.get(name):
@@ -151,7 +168,8 @@ def _union(written: list[str], new: list[str]) -> list[str]:
 
 def _merge_attributes(spec: Spec, new: Spec, schemas: Mapping[str, AttributeSchema]) -> None:
     if not all(isinstance(entry, dict) for entry in spec.get("attributes") or ()):
-        return  # A variable stands for the list, or for one of its entries.
+        # The list or one of its entries is a variable, so the attributes cannot be compared.
+        return
     fresh = {entry["name"]: entry for entry in new.get("attributes", ())}
     entries = []
     for entry in spec.get("attributes") or ():
@@ -174,7 +192,8 @@ def _still_holds(schema: AttributeSchema | None, written: list[str], new: list[s
 
 
 def _merge_secret(written: dict[str, Any], manifest: Manifest) -> dict[str, Any]:
-    if "data" not in manifest.body:  # one to fill in replaces none
+    # The new Secret is an empty stub, which must not overwrite the existing password.
+    if "data" not in manifest.body:
         return written
     encoded, plain = manifest.body["data"][PASSWORD_KEY], written.get("stringData")
     if isinstance(plain, dict) and PASSWORD_KEY in plain:

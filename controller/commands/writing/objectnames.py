@@ -6,30 +6,33 @@ import unicodedata
 from collections.abc import Iterable, Mapping
 from typing import Final
 
-# Characters before the digest. A membership has a user's, a group's, a digest for each and one for
-# both in its name, which stays below Kubernetes' 253, and with a suffix below a file name's 255.
+# The maximum length of an object name, not counting its hash suffix. An LldapMembership's name
+# joins a user's name, a group's name and up to three hashes. These limits keep that name within
+# Kubernetes' 253 characters, and its file name within 255.
 LONGEST: Final = 80
 LONGEST_OF_USERS: Final = 64
 
-_DIGITS: Final = (8, 16, 32)  # the longer ones for names that were made to look like a digest's
+# The lengths of the hash suffix to try. A longer suffix is used if the shorter name is taken.
+_DIGITS: Final = (8, 16, 32)
 _NOT_ALLOWED: Final = re.compile(r"[^a-z0-9.-]+")
 _AROUND_DOTS: Final = re.compile(r"-*\.[-.]*")
 _BETWEEN: Final = "--"
 
 
 class ObjectNames:
-    """Gives out names of one kind's objects: valid, no two the same, the same each time.
+    """Assigns valid, unique and repeatable metadata.names to the objects of one kind.
 
-    A name that is valid in Kubernetes stays what it is. Any other is written with what is left of
-    it and the beginning of a digest, so that it does not depend on what else there is.
+    An lldap name that is valid in Kubernetes is used unchanged, if it is free. Any other name is
+    reduced to its valid characters and gets a hash of the original as a suffix. Unlike a counter,
+    the hash does not depend on which other names exist.
     """
 
     def __init__(
         self, kind: str, longest: int = LONGEST, reserved: Mapping[str, str] | None = None
     ) -> None:
-        """`kind` stands for a name of which nothing is left.
+        """Create an allocator that uses `kind` as the stem of names without any valid character.
 
-        `reserved` has the names of objects that exist, each with the only name that may get it.
+        `reserved` maps the name of each existing object to the only lldap name that may receive it.
         """
         self._reserved = reserved or {}
         self._kind = kind
@@ -37,17 +40,19 @@ class ObjectNames:
         self._taken: set[str] = set()
 
     def give(self, names: Iterable[str]) -> dict[str, str]:
-        """Return the object's name for each of `names`, which are compared as they are."""
+        """Map each lldap name to an object name. Names that differ in case count as different."""
         given: dict[str, str] = {}
-        # The valid ones first: a digest that looks like one of them has to give way.
+        # Assign the valid names first, so that they win if they collide with a hashed name.
         for name in sorted(set(names), key=lambda name: (not self._is_valid(name), name)):
             stem = self._stem(name) or self._kind
             given[name] = self._free(stem, name, plain=self._is_valid(name))
         return given
 
     def give_pair(self, user: str, group: str) -> str:
-        """Return the name of a membership, made of the names of its user and group."""
-        plain = _BETWEEN not in user  # else "a--b" and "c" would be called as "a" and "b--c"
+        """Return the name of an LldapMembership, given the object names of its user and group."""
+        # Add a hash if the user's name contains the separator. Otherwise user "a--b" in group "c"
+        # would get the same name as user "a" in group "b--c".
+        plain = _BETWEEN not in user
         return self._free(f"{user}{_BETWEEN}{group}", f"{user}/{group}", plain=plain)
 
     def _is_valid(self, name: str) -> bool:

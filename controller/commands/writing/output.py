@@ -1,4 +1,4 @@
-"""Writes manifests as a stream of documents, or as one file per object."""
+"""Writes manifests to standard output, or into a folder with one file per object."""
 
 import io
 import os
@@ -35,13 +35,14 @@ _Changes = dict[ExistingManifest, dict[str, Any]]
 
 
 class OutputError(Exception):
-    """The manifests could not be written; names the file or the folder."""
+    """Raised if manifests cannot be written. The message names the file, folder or stream."""
 
 
 def print_documents(manifests: Sequence[Manifest], stream: TextIO) -> None:
-    """Print the manifests as documents of one stream. Raises OutputError."""
+    """Print the manifests as a multi-document YAML stream. Raise OutputError if writing fails."""
     if isinstance(stream, io.TextIOWrapper):
-        stream.reconfigure(encoding="utf-8")  # whatever the locale
+        # Manifests must be UTF-8, regardless of the locale.
+        stream.reconfigure(encoding="utf-8")
     try:
         stream.writelines(manifest.text() for manifest in manifests)
         stream.flush()
@@ -50,10 +51,17 @@ def print_documents(manifests: Sequence[Manifest], stream: TextIO) -> None:
 
 
 class Folder:
-    """Writes `NAMESPACE/KIND/NAME.yaml` below a path, and skips files that would not change."""
+    """An output folder, in which commands create and edit manifest files.
+
+    A new object is written to `NAMESPACE/KIND/NAME.yaml`. An existing object is edited in its
+    current file. A file whose objects have not changed is not rewritten.
+    """
 
     def __init__(self, path: Path, instance: str, report: Report, *, dry_run: bool = False) -> None:
-        """Reads what is there. If `path` is a file, it can only be edited. Raises OutputError."""
+        """Read the existing manifests under `path`. Raise OutputError if it cannot be listed.
+
+        If `path` is a single file, its objects can be edited but no objects can be added.
+        """
         self.dry_run = dry_run
         self._path = path
         self._report = report
@@ -63,7 +71,10 @@ class Folder:
             raise OutputError(f"{error.filename}: {error.strerror}") from None
 
     def check(self) -> None:
-        """Create the folder, to fail before lldap is read. Raises OutputError."""
+        """Create the folder if necessary, and raise OutputError if it is not writable.
+
+        Call this before reading lldap, so that a wrong path fails early.
+        """
         if self._path in self.existing.files:
             return
         try:
@@ -74,7 +85,10 @@ class Folder:
             raise OutputError(f"{self._path}: no file can be made there")
 
     def write(self, manifests: Sequence[Manifest], content: Content) -> None:
-        """Write what is new or differs, or only say so. Raises OutputError."""
+        """Create files for new manifests, update the existing files, and print a summary.
+
+        A dry run only prints the summary. Raise OutputError if a file cannot be read or written.
+        """
         merger = Merger(content)
         created: dict[Path, Manifest] = {}
         merged: _Changes = {}
@@ -101,7 +115,11 @@ class Folder:
         note_stale_files(manifests, content, self.existing, self._report)
 
     def add(self, manifest: Manifest) -> None:
-        """Write one new file, and say what is left to do. Raises OutputError."""
+        """Write the manifest to a new file, and report the steps that remain to be done by hand.
+
+        Raise OutputError if the path is taken, or if an unreadable file seems to declare the
+        object.
+        """
         path = self._path_of(manifest)
         if hidden := self.existing.describe_hidden(
             manifest.kind, manifest.namespace, manifest.name
@@ -113,14 +131,20 @@ class Folder:
         note_new_files({path: manifest}, self.existing, self._report)
 
     def set_field(self, written: ExistingManifest, name: str, value: object) -> bool:
-        """Set one field of a spec as `edit` does, or remove it with None."""
+        """Set a spec field in the object's file, and return whether that changed the object.
+
+        The value None removes the field. Raise OutputError if the file cannot be edited.
+        """
         spec = {**written.body["spec"], name: value}
         if value is None:
             del spec[name]
         return self.edit(written, {**written.body, "spec": spec})
 
     def edit(self, written: ExistingManifest, wanted: dict[str, Any]) -> bool:
-        """Change an object in its file, and return whether it differed. Raises OutputError."""
+        """Change an object in its file to `wanted`, and return whether there was a difference.
+
+        Raise OutputError if the file cannot be edited, or if a field to change holds a variable.
+        """
         if wanted == written.body:
             return False
         for name, old in written.body["spec"].items():
@@ -133,7 +157,11 @@ class Folder:
         return True
 
     def edit_all(self, changes: _Changes) -> list[ExistingManifest]:
-        """Return the objects that were edited, and report the others. Raises OutputError."""
+        """Apply the changes to their files, and return the objects that were edited.
+
+        Objects that cannot be edited safely are reported and skipped. Raise OutputError if writing
+        a file fails.
+        """
         by_file: dict[File, _Changes] = defaultdict(dict)
         for written, wanted in changes.items():
             if wanted != written.body:
@@ -147,7 +175,11 @@ class Folder:
         return edited
 
     def name_of(self, manifest: Manifest) -> str | None:
-        """Return the name that the object has in this folder, or None if it has no usable one."""
+        """Return the metadata.name that the object has, or will have, in this folder.
+
+        Return None if the existing name is not a plain name (such as a variable), or if another
+        file already occupies the new object's path.
+        """
         written = self.existing.find(manifest.body, manifest.namespace)
         if written is None:
             return None if self._path_of(manifest) in self.existing.files else manifest.name
@@ -161,7 +193,10 @@ class Folder:
         return None
 
     def applied_names(self, manifest: Manifest) -> set[str]:
-        """Return the names that the object gets from namePrefix and nameSuffix, one per build."""
+        """Return the object's names after Kustomize has applied namePrefix and nameSuffix.
+
+        There can be several names, because several overlays may include the same file.
+        """
         assert self.existing.repository, "a folder lies in a repository"
         written = self.existing.find(manifest.body, manifest.namespace)
         file = Path(os.path.realpath(written.file.path if written else self._path_of(manifest)))
@@ -172,7 +207,9 @@ class Folder:
         return self._path / manifest.namespace / FOLDERS[manifest.kind] / (manifest.name + _SUFFIX)
 
     def _report_occupied(self, file: File, manifest: Manifest) -> None:
-        if not manifest.comment:  # a Secret to fill in has been filled in, or sealed
+        # Only an empty stub Secret has a comment. A different file at its path is expected, because
+        # people fill in the Secret or replace it with a SealedSecret.
+        if not manifest.comment:
             _require_readable(file)
             why = f"{file.path} holds something else, and stays: rename or delete the file"
             self._report.left_out(f"{manifest.kind} {manifest.name}", why)
@@ -185,7 +222,11 @@ class Folder:
             write_file(path, manifest.text().encode(), is_secret=manifest.kind == SECRET)
 
     def _edit_file(self, file: File, changes: _Changes) -> dict[ExistingManifest, str]:
-        """Edit each document only once, as a List may be long. Return the reasons of refusals."""
+        """Apply the changes to one file, and return an explanation for each refused change.
+
+        All changes to one YAML document are made in a single edit, because the document may be a
+        long List that is slow to parse.
+        """
         refused = {e: why for e in changes if (why := describe_obstacle(self.existing, e))}
         by_document: dict[Document, list[ExistingManifest]] = defaultdict(list)
         for written in (each for each in changes if each not in refused):
@@ -221,7 +262,11 @@ class Folder:
 
 
 def _describe_change(body: dict[str, Any], wanted: dict[str, Any]) -> str:
-    """Say what to write. Other values than a policy may be private, or a whole picture."""
+    """Describe the fields that differ between `body` and `wanted`, for a message.
+
+    Only the values of policy fields are shown. Other values may be private, or as long as an
+    avatar.
+    """
     old, new = mapping_in(body, "spec"), mapping_in(wanted, "spec")
     names = [name for name in old | new if old.get(name) != new.get(name)]
     fields = [f"`{e}: {new.get(e)}`" if e.endswith("Policy") else f"spec.{e}" for e in names]
@@ -229,7 +274,7 @@ def _describe_change(body: dict[str, Any], wanted: dict[str, Any]) -> str:
 
 
 def _mistake_in(body: Mapping[str, Any]) -> InvalidSpec | None:
-    """Return the first mistake of a spec that no variable explains."""
+    """Return the spec's first validation error, ignoring fields that contain a variable."""
     unknown = dict(find_variables(body["spec"], "spec"))
     errors = find_violations(_SPECS[body["kind"]], body["spec"], "spec")
     return next((each for each in errors if each.field not in unknown), None)
@@ -241,15 +286,19 @@ def _require_readable(file: File) -> None:
 
 
 def _with_objects(value: Any, merged: Mapping[int, object]) -> object:  # noqa: ANN401 - of a document
-    """Replace a document's objects by those in `merged`, which is keyed by id()."""
+    """Return the document's value with some objects replaced, including the items of a List.
+
+    `merged` maps the id() of each old object to its replacement.
+    """
     if id(value) in merged or not any(id(each) in merged for each in objects_in(value)):
         return merged.get(id(value), value)
     return {**value, "items": [_with_objects(item, merged) for item in value["items"]]}
 
 
 def write_file(path: Path, content: bytes, *, is_secret: bool) -> None:
-    """Replace a file in one step. Raises OutputError."""
-    target = path.resolve()  # a link stays one
+    """Create or replace a file atomically. Raise OutputError if that fails."""
+    # Write to the target of a symbolic link, so that the link itself is preserved.
+    target = path.resolve()
     temporary = target.with_name(f".{os.getpid()}.tmp")
     try:
         target.parent.mkdir(parents=True, exist_ok=True)
@@ -260,7 +309,8 @@ def write_file(path: Path, content: bytes, *, is_secret: bool) -> None:
             with os.fdopen(handle, "wb") as file:
                 file.write(content)
             if target.exists() and not is_secret:
-                temporary.chmod(mode)  # The umask is meant for new files.
+                # Restore the existing file's permissions, which the umask may have reduced.
+                temporary.chmod(mode)
             temporary.replace(target)
         except BaseException:
             temporary.unlink(missing_ok=True)

@@ -1,4 +1,8 @@
-"""Keeps the variables of a written object, with which people keep real values out of Git."""
+"""Preserves placeholders such as `${EMAIL}` when an existing manifest is updated.
+
+People use placeholders to keep private values out of Git, so an update must not replace them with
+the real values from lldap.
+"""
 
 from typing import Any
 
@@ -7,7 +11,7 @@ from controller.commands.reading.variables import may_become, variables_in
 
 
 def has_placeholder(value: object) -> bool:
-    """Tell whether a text in `value` is filled in later, by Flux or by another tool."""
+    """Return whether `value` contains a placeholder that Flux or another tool fills in later."""
     if isinstance(value, dict):
         return any(map(has_placeholder, value.values()))
     if isinstance(value, list):
@@ -18,10 +22,10 @@ def has_placeholder(value: object) -> bool:
 
 
 def keep_placeholders(written: Any, merged: Any, path: str, misfits: list[str]) -> Any:  # noqa: ANN401 - any part of an object
-    """Return `merged` with the placeholders of `written` in their places.
+    """Return the updated value `merged`, with the placeholders of the original `written` restored.
 
-    A field whose placeholder cannot stand for the merged value stays as it is written, and its
-    path is added to `misfits`.
+    If a placeholder cannot expand to the updated value, the field keeps its original value and its
+    path is appended to `misfits`.
     """
     if written == merged or not has_placeholder(written):
         return merged
@@ -45,7 +49,9 @@ def _keep_in_list(written: list[Any], merged: list[Any], path: str, misfits: lis
     hidden = [key for key in added if any(_may_stand_for(each, key) for each in templates)]
     has_lost_one = not all(any(_may_stand_for(each, key) for key in new) for each in templates)
     if has_lost_one or len(hidden) > len(templates):
-        misfits.append(path)  # Any of the added values may be the one that is to stay out of Git.
+        # The placeholders cannot be matched to the new entries. Leave the list unchanged, because
+        # any new entry might be a private value that must stay out of Git.
+        misfits.append(path)
         return written
     kept = [
         each

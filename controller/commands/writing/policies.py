@@ -1,4 +1,7 @@
-"""Chooses the deletionPolicy that `adopt` and `create` write, so that a file says what it does."""
+"""Defines the deletionPolicy values that `adopt` and `create` write into new manifests.
+
+The policy is written explicitly, so that a file shows what deleting it would do in lldap.
+"""
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, Final
@@ -18,13 +21,16 @@ APPLICATION_PREFIX: Final = "svc-"
 POLICY: Final = "deletionPolicy"
 DELETE: Final = DeletionPolicy.DELETE.value
 _RETAIN: Final = DeletionPolicy.RETAIN.value
-# One pruned file is no mass deletion, so the guard would not hold it.
+# Each of these values is Retain, with a YAML comment that explains why. Losing a single such object
+# can do great harm, and one deletion does not trigger the guard against mass deletion.
 RETAIN_APPLICATION: Final = Commented(_RETAIN, "all logins to the application depend on it")
 RETAIN_PRIVILEGED: Final = Commented(_RETAIN, "an admin or an application may depend on it")
 RETAIN_GROUP: Final = Commented(_RETAIN, "Delete would take the group from all its members")
 RETAIN_SCHEMA: Final = Commented(_RETAIN, "Delete would erase everybody's values")
 RETAIN_UNGUARDED: Final = Commented(_RETAIN, "Delete needs the recycle bin and its guard")
-# A built-in group can have no policy. The operator makes a deleted object again without its list.
+# These annotations stop Argo CD and Flux from pruning the LldapGroup of a built-in group, which
+# cannot have a deletionPolicy. The operator would recreate a deleted LldapGroup without its
+# spec.allowedNamespaces.
 NEVER_PRUNED: Final = {
     "argocd.argoproj.io/sync-options": "Delete=false,Prune=false",
     "kustomize.toolkit.fluxcd.io/prune": "disabled",
@@ -38,12 +44,18 @@ ALL_RETAINED: Final = (
 
 
 def has_guards(config: Config) -> bool:
-    """Tell whether mass deletions are held. Valid settings then have the bin and the delay too."""
+    """Return whether the guard against mass deletion is enabled.
+
+    A valid configuration with that guard also has the recycle bin and a deletion delay.
+    """
     return config.lldap_mass_deletion_threshold > 0
 
 
 def describe_policies(specs: Sequence[Mapping[str, Any]], config: Config) -> Iterator[str]:
-    """Say what deleting the files with these specs does while the guards are on."""
+    """Yield messages that explain what deleting these manifests would do in lldap.
+
+    The messages assume that the recycle bin and the guard against mass deletion are enabled.
+    """
     when = f"after {duration(config.lldap_deletion_delay_seconds)}; a mass deletion is held"
     deleted = [each for each in specs if each.get(POLICY) == DELETE]
     if any("username" in each for each in deleted):
@@ -66,7 +78,11 @@ def privileged_users(directory: Directory) -> set[str]:
 
 
 def former_applications(entries: Iterable[Entry]) -> dict[str, OwnerAttribute]:
-    """Return by uuid the last owner of each account that looks as `create application` makes it."""
+    """Return the last owner of each account that seems to belong to an application, by uuid.
+
+    Like the accounts from `create application`, such an account has the prefix `svc-` and a
+    password that the operator manages. Accounts in the recycle bin are skipped.
+    """
     return {
         each.uuid: owner
         for each in entries

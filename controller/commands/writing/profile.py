@@ -1,4 +1,8 @@
-"""Finds in a user's spec the profile: what lldap lets people edit, apart from their address."""
+"""Separates the profile from the rest of an LldapUser's spec.
+
+The profile consists of the names and attributes that people can edit themselves in lldap's web UI.
+The e-mail address does not count as part of the profile.
+"""
 
 from collections.abc import Collection, Mapping
 from typing import Any, Final
@@ -12,12 +16,15 @@ PROFILE_POLICY: Final = "profilePolicy"
 
 
 def editable_attributes(schema: Schema) -> frozenset[str]:
-    """Return the names of the attributes that people may edit, the picture among them."""
+    """Return the names of the attributes that people may edit themselves, such as the avatar."""
     return frozenset(name for name, each in schema.user.items() if each.is_editable)
 
 
 def without_profile(spec: Mapping[str, Any], editable: Collection[str]) -> dict[str, Any]:
-    """Return the spec without the names and the `editable` attributes. It need not be valid."""
+    """Return a copy of the spec without display, first and last name and `editable` attributes.
+
+    The spec may be invalid, because it can come from a file that was edited by hand.
+    """
     rest = {key: value for key, value in spec.items() if key not in PROFILE_FIELDS}
     if (entries := spec.get("attributes")) and isinstance(entries, list):
         rest["attributes"] = [
@@ -31,5 +38,9 @@ def without_profile(spec: Mapping[str, Any], editable: Collection[str]) -> dict[
 
 
 def is_convertible(spec: Mapping[str, Any]) -> bool:
-    """Tell whether `--access-only` converts a written spec: a person's, with no policy chosen."""
+    """Return whether `--access-only` removes the profile fields from this existing LldapUser spec.
+
+    It does so unless the spec sets profilePolicy or belongs to an application (passwordPolicy:
+    Generate).
+    """
     return not spec.get(PROFILE_POLICY) and spec.get("passwordPolicy") != PasswordPolicy.GENERATE

@@ -1,4 +1,4 @@
-"""Reads what lies around an output folder: its kustomizations, and the folders beside it."""
+"""Searches the repository around an output folder for kustomizations and related manifests."""
 
 import os
 import re
@@ -27,7 +27,11 @@ _FLUX: Final = re.compile(re.escape(f"{FLUX_GROUP}v"))
 
 
 class Repository:
-    """The Git work tree that has the folder, else the current directory or the folder itself."""
+    """The directory tree around an output folder, which is searched for kustomizations.
+
+    Its root is the Git work tree that contains the folder. Outside Git, the root is the current
+    directory if that contains the folder, and otherwise the folder itself.
+    """
 
     def __init__(self, folder: Path) -> None:
         self._folder = real = Path(os.path.realpath(folder))
@@ -35,7 +39,10 @@ class Repository:
         self._root = next(work_trees, Path.cwd() if real.is_relative_to(Path.cwd()) else real)
 
     def namespace(self) -> str | None:
-        """Return the namespace into which kustomizations put the objects, if they agree."""
+        """Return the namespace that kustomizations set for the output folder's objects.
+
+        Return None if they set no namespace, an invalid namespace or different namespaces.
+        """
         found = self.kustomizations.find_settings("namespace", self._folder)
         names = {str(each.fields["namespace"]) for each in found}
         try:
@@ -44,12 +51,20 @@ class Repository:
             return None
 
     def find_beside(self, name: str) -> Path | None:
-        """Find a file that was written into another output folder, which is no deeper than this."""
-        depth = len(self._folder.parts) + 3  # NAMESPACE/KIND/NAME.yaml
+        """Return a file with this name from the repository, such as from a sibling output folder.
+
+        Files that are nested more deeply than this folder's own manifests are ignored.
+        """
+        # Manifests are three levels below their output folder, at NAMESPACE/KIND/NAME.yaml.
+        depth = len(self._folder.parts) + 3
         return next((e for e in self._files if e.name == name and len(e.parts) <= depth), None)
 
     def describe_new(self, files: Mapping[Path, Manifest]) -> Iterator[str]:
-        """Say which of the new files a kustomization would move, rename or leave out."""
+        """Yield warnings about new files that a kustomization would not apply as written.
+
+        A kustomization may override an object's namespace, add a prefix or suffix to its name, or
+        omit the file from its resources.
+        """
         found, named = self.kustomizations, defaultdict(list)
         for path, manifest in sorted(files.items()):
             file = Path(os.path.realpath(path))
@@ -86,7 +101,7 @@ class Repository:
 
     @cached_property
     def kustomizations(self) -> Kustomizations:
-        """All kustomizations, because an overlay anywhere may include the folder."""
+        """All kustomizations in the repository, since any overlay may include the output folder."""
         found = Kustomizations(lambda _: ())
         for file in self._files:
             with suppress(UnreadableError):

@@ -1,4 +1,8 @@
-"""Decides whether one plain file is an object's source, which a command may then edit."""
+"""Decides whether a command may edit an object's manifest file.
+
+The file must be readable, writable and unencrypted. It must also be the object's only source,
+because a Kustomize patch or a second copy of the object could override the edit.
+"""
 
 import os
 import re
@@ -10,7 +14,7 @@ from controller.commands.writing.existing import Existing, ExistingManifest
 
 
 def describe_obstacle(existing: Existing, written: ExistingManifest) -> str | None:
-    """Say why a command must not edit the object, or return None if it may."""
+    """Return a message that explains why the manifest must not be edited, or None if it may be."""
     path = written.file.path
     if why := written.file.describe_error():
         return why
@@ -24,7 +28,11 @@ def describe_obstacle(existing: Existing, written: ExistingManifest) -> str | No
 def describe_other_sources(
     existing: Existing, written: ExistingManifest, field: str = "spec"
 ) -> str | None:
-    """Name the candidates, if a copy of the object or a patch may also set the field."""
+    """Return a message that lists other files that may also set the object's `field`, or None.
+
+    Such a file is a Kustomize patch, a second copy of the object, or an encrypted manifest with the
+    same kind and name.
+    """
     assert existing.repository, "a written object lies in a folder"
     path, builds = written.file.path, existing.repository.kustomizations
     kind, name = written.body["kind"], str(written.body["metadata"].get("name"))
@@ -34,7 +42,7 @@ def describe_other_sources(
         for each in existing.find_copies(written)
         if each is not written and _may_replace(each, written, builds)
     ]
-    # The field is a key, or a part of a path such as /spec/disabled or spec.disabled.
+    # Match the field as a mapping key, or within a path such as /spec/disabled or spec.disabled.
     mention = re.compile(rf"'{field}':|[/.]{field}\b|'{field}\.")
     others = [file for file, content in (*patches, *copies) if mention.search(repr(content))]
     others += [each.path for each in existing.unread if (each.kind, each.name) == (kind, name)]
@@ -46,7 +54,11 @@ def describe_other_sources(
 
 
 def _may_replace(copy: ExistingManifest, written: ExistingManifest, builds: Kustomizations) -> bool:
-    """Rule out a link to the same file, and an object that stays in another namespace."""
+    """Return whether applying `copy` could overwrite the object that `written` declares.
+
+    It cannot if both are the same file reached through a symbolic link. It also cannot if they are
+    in different namespaces and no kustomization overrides the namespace.
+    """
     paths = {each.file.path.resolve() for each in (copy, written)}
     if len({copy.namespace, written.namespace} - {""}) > 1:
         return any(builds.find_settings("namespace", each.parent) for each in paths)
