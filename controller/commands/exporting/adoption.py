@@ -1,4 +1,4 @@
-"""Reads from lldap and the cluster what the flags of `adopt` or `export` select."""
+"""Reads the lldap entries and cluster objects that the flags of `adopt` or `export` select."""
 
 import argparse
 import io
@@ -37,7 +37,7 @@ _PLACE: Final = ("lldap_instance", "lldap_virtual_group_namespace")
 
 
 class AdoptedUser(NamedTuple):
-    """The LldapUser for an account that has none, and whether that object could disable it."""
+    """A new LldapUser for an unmanaged account, and whether that object may disable the account."""
 
     manifest: Manifest
     can_lock_out: bool
@@ -46,10 +46,11 @@ class AdoptedUser(NamedTuple):
 def adopted_user(
     servers: Servers, username: str, folder: Folder | None, namespace: str | None
 ) -> AdoptedUser | None:
-    """Return the LldapUser that `adopt` would write, unless the account is in the recycle bin.
+    """Return the LldapUser that `adopt` would write for the account.
 
-    Unlike `adopt`, replace an e-mail address that the API server would refuse, because an address
-    must not prevent a lock-out. Raises ConfigError and LldapError.
+    Return None if `adopt` would write none, or if the account is in the recycle bin. Unlike
+    `adopt`, replace an e-mail address that the API server would reject, because an invalid address
+    must not prevent a lock-out. Can raise ConfigError and LldapError.
     """
     add_adopt(parser := argparse.ArgumentParser())
     given = argparse.Namespace(command="adopt", namespace=namespace)
@@ -60,7 +61,8 @@ def adopted_user(
     made = [] if content.restored else manifests(content, place, silent, existing=existing)
     user = next((each for each in made if each.kind == LLDAP_USER.kind), None)
     account = next((each for each in content.as_read if isinstance(each, User)), None)
-    # The other notes are about the files of groups, which the caller does not write.
+    # Keep only the messages about this account. The others concern the manifests of its groups,
+    # which the caller does not write.
     lines = [e for e in said.getvalue().splitlines(keepends=True) if user_label(username) in e]
     if user is None or account is None:
         sys.stderr.write("".join(each for each in lines if each.startswith(f"# {LEFT_OUT}")))
@@ -73,13 +75,14 @@ def adopted_user(
 
 
 def _with_valid_addresses(content: Content, report: Report) -> Content:
-    """Replace each address that spec.email cannot hold. lldap accepts any text as an address."""
+    """Replace e-mail addresses that are invalid in spec.email, since lldap accepts any text."""
     taken = {email_key(each.email) for each in content.source.users}
     noted = {each.uuid: former_emails(each) for each in content.as_read}
     users = []
     for user in content.directory.users:
         if not _is_valid_address(email := user.email):
-            # Only an object with its former address may take a retained account back.
+            # Prefer the account's recorded former address. An LldapUser needs that address to adopt
+            # an account that an earlier LldapUser left behind with deletionPolicy: Retain.
             visible = "".join(filter(_is_valid_address, email))
             usable = (
                 each
@@ -101,7 +104,11 @@ def _is_valid_address(email: str) -> bool:
 
 
 def read_live_objects(servers: Servers, report: Report, *, attributes: bool = False) -> LiveObjects:
-    """List the objects of the cluster. An export can do without them, and says so."""
+    """List the operator's objects in the cluster.
+
+    If the cluster cannot be read, print a note and return an empty index, because an export also
+    works without the cluster.
+    """
     try:
         if (cluster := servers.cluster).value is not None:
             return LiveObjects.read(servers.rest, servers.settings, attributes=attributes)
@@ -125,7 +132,7 @@ def read_lldap(
     existing: Existing,
     report: Report,
 ) -> Content:
-    """Return the selected accounts, groups and attributes. Raises LldapError."""
+    """Read the accounts, groups and attributes that `arguments` select. Can raise LldapError."""
     is_adopt = arguments.command == "adopt"
     names = arguments.names if is_adopt else ()
     selection = export.Selection(
@@ -147,7 +154,7 @@ def read_lldap(
 
 
 def find_place(arguments: argparse.Namespace, servers: Servers, existing: Existing) -> Place:
-    """Return the instance and the namespaces of the objects. Raises ConfigError."""
+    """Return the instance and the namespaces for new manifests. Can raise ConfigError."""
     require_own_namespace(servers.environ, servers.flags)
     found = servers.read_settings("pod_namespace", *_PLACE)
     if arguments.namespace is not None:

@@ -1,4 +1,4 @@
-"""Says what applying, or later deleting, the written manifests does that people do not expect."""
+"""Warns about unexpected effects of applying exported manifests, or of deleting them later."""
 
 from collections.abc import Sequence
 from typing import Any
@@ -17,7 +17,7 @@ from controller.commands.writing.report import Report
 def note_consequences(
     made: Sequence[Manifest], content: Content, existing: Existing, report: Report
 ) -> None:
-    """Print a note for each consequence that these manifests have."""
+    """Print notes about the risks of applying or later deleting the manifests in `made`."""
     users = {}
     for each in made:
         if each.kind == LLDAP_USER.kind:
@@ -35,7 +35,10 @@ def note_consequences(
 
 
 def note_variables(made: Sequence[Manifest], report: Report) -> None:
-    """Warn of text from lldap that looks like a variable. People can edit their own."""
+    """Warn about values from lldap that look like `${NAME}`, which Flux would substitute.
+
+    People can put such a value into their own profile in lldap.
+    """
     if texts := [f"{e.kind} {e.name}" for e in made if any(find_variables(e.body, ""))]:
         report.note(
             "lldap has a text of the form ${NAME} for these, which Flux would replace with the "

@@ -1,4 +1,4 @@
-"""Reads from a live lldap what `lldap-operator export` writes manifests for."""
+"""Reads the selected accounts, groups and attributes from lldap for `export` and `adopt`."""
 
 import glob
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
@@ -46,11 +46,14 @@ _Model = TypeVar("_Model", User, GroupWithMembers)
 
 @dataclass(frozen=True, slots=True)
 class Selection:
-    """Selects by patterns such as `team-*`, which ignore letter case.
+    """The users, groups and attributes to export, as case-insensitive patterns such as `team-*`.
 
-    With patterns for users alone, the groups that they are in belong; for groups alone, their
-    members; of attributes, those in which what is selected has a value. `access_only` leaves out
-    people's profiles, and leavers whom no pattern for users selects.
+    If only user patterns are given, the groups of those users are selected too. If only group
+    patterns are given, the members of those groups are selected too. Without attribute patterns,
+    such a partial export has only the attributes for which a selected entry has a value.
+
+    `access_only` leaves out people's profiles. It also leaves out accounts whose LldapUser was
+    deleted, unless `users` or `names` selects them.
     """
 
     users: Sequence[str] = ()
@@ -58,7 +61,10 @@ class Selection:
     attributes: Sequence[str] = ()
     access_only: bool = False
     names: Sequence[str] = ()
-    """Exact names of users, who come with their groups, and of groups, which come alone."""
+    """Exact names of users or groups to select.
+
+    Naming a user also selects the user's groups. Naming a group does not select its members.
+    """
 
 
 def read_content(
@@ -73,13 +79,18 @@ def read_content(
     undeclared: bool = False,
     existing: Existing | None = None,
 ) -> Content:
-    """Read the selected part of lldap. Each picture or long text takes one more request.
+    """Read the selected accounts, groups and attributes from lldap.
 
-    `secrets`: each user gets a Secret to fill in. With `undeclared`, what has an object is left
-    out. Raises NotAdmin if `own_user` may not see everything, and what `client` raises.
+    Each entry with an avatar or another long value takes one extra request. With `secrets`, each
+    user gets an empty Secret to fill in. With `undeclared`, entries that already have an object get
+    no manifest.
+
+    Raise NotAdmin if `own_user` lacks the privileges to read all of lldap. Errors from `client` are
+    not caught.
     """
     directory, own = whole_directory(client, own_user), user_key(own_user)
-    # The objects are listed after lldap, or an owner that has just come would seem to be gone.
+    # Read lldap before listing the Kubernetes objects. In the opposite order, an owner that was
+    # created between the two reads would be missing from the list and would seem deleted.
     has_operator = MARK_ATTRIBUTE in directory.schema.user
     live_objects = read_live_objects() if undeclared or has_operator else LiveObjects()
     existing = existing or Existing()
@@ -98,7 +109,9 @@ def read_content(
     directory = fitting.without_declared_users(_without_recycle_bin(selected, but=restored))
     keep = bool(selection.users or selection.names) or not selection.access_only
     directory = fitting.without_leavers(directory, keep=keep)
-    if selection.access_only:  # No picture is read then, or reported as too large.
+    # Drop the profile attributes now, so that avatars are neither fetched nor reported as too
+    # large.
+    if selection.access_only:
         editable = editable_attributes(directory.schema)
         directory = replace(directory, users=[_without(each, editable) for each in directory.users])
     directory = _whole(directory, selection, client, report)
@@ -116,11 +129,14 @@ def read_content(
     return content
 
 
-# --- what the operator has done -----------------------------------------------------------------
+# --- Deleted and disabled entries ---------------------------------------------------------------
 
 
 def _without_recycle_bin(directory: Directory, *, but: Collection[str]) -> Directory:
-    """Leave out the bin's memberships, and its entries `but` for those with these uuids."""
+    """Remove the entries that are in the recycle bin, except those whose uuid is in `but`.
+
+    Accounts in the recycle bin are removed from the member lists even if their uuid is in `but`.
+    """
     ids = {each.id for each in directory.users if recycle_state(each)}
     groups = (each for each in directory.groups if each.uuid in but or not recycle_state(each))
     return replace(
@@ -145,7 +161,7 @@ def _disabled_users(
     return set(disabled)
 
 
-# --- selection ----------------------------------------------------------------------------------
+# --- Selecting entries by name ------------------------------------------------------------------
 
 
 def _selected(directory: Directory, selection: Selection, report: Report) -> Directory:
@@ -201,7 +217,10 @@ def _matching(
 
 
 def why_absent(pattern: str, entries: Iterable[Entry]) -> str:
-    """Say why nothing has a name: it is misspelt, or its entry is in the recycle bin."""
+    """Return a message that explains why no account or group matches `pattern`.
+
+    Either the matching entry is in the recycle bin, or the name is presumably misspelt.
+    """
     for entry in entries:
         state = recycle_state(entry)
         if state and any(fnmatchcase(e, pattern) for e in (name_of(entry), group_key(state.name))):
@@ -209,7 +228,7 @@ def why_absent(pattern: str, entries: Iterable[Entry]) -> str:
     return "lldap has none of this name: correct it"
 
 
-# --- values -------------------------------------------------------------------------------------
+# --- Reading attribute values -------------------------------------------------------------------
 
 
 def _without(user: User, names: Collection[str]) -> User:
@@ -217,9 +236,10 @@ def _without(user: User, names: Collection[str]) -> User:
 
 
 def _whole(directory: Directory, selection: Selection, client: Client, report: Report) -> Directory:
-    """Replace the digests of large values by the values, which are read one entry at a time.
+    """Fetch the large attribute values, such as avatars, for which `directory` has only a hash.
 
-    Those that will not be written stay digests: pictures would fill the memory.
+    Each account or group is read with its own request. Values that will not be exported remain
+    hashes, to save memory.
     """
     reads = count(1)
     patterns = [*map(attribute_key, selection.attributes or ["*"]), *OPERATOR_ATTRIBUTES]
@@ -243,7 +263,8 @@ def _whole(directory: Directory, selection: Selection, client: Client, report: R
             ):
                 yield each
                 continue
-            if (number := next(reads)) % TOLD_EVERY == 0:  # thousands take minutes
+            # Report progress, because reading thousands of entries takes minutes.
+            if (number := next(reads)) % TOLD_EVERY == 0:
                 report.say(f"accounts and groups with pictures or long texts read: {number}")
             try:
                 yield without_unneeded(replace(read(each), display_name=each.display_name))
@@ -260,7 +281,7 @@ def _size(value: Sequence[str]) -> int:
 
 
 def _with_attributes(directory: Directory, selection: Selection, report: Report) -> Directory:
-    """Keep only the attributes that are selected and that objects can declare."""
+    """Keep only the attributes that are selected and that spec.attributes can declare."""
     schema = _only(directory.schema, _is_declarable)
     names = {*schema.user, *schema.group}
     names = _matching("attribute", names, map(attribute_key, selection.attributes), report)
@@ -288,7 +309,11 @@ def _only(schema: Schema, keep: Callable[[AttributeSchema], bool]) -> Schema:
 
 
 def _is_declarable(attribute: AttributeSchema) -> bool:
-    """Tell whether it belongs in spec.attributes. Other built-in attributes have fields."""
+    """Return whether the attribute can be declared in spec.attributes.
+
+    The operator's own attributes cannot. Of lldap's built-in attributes only the avatar can,
+    because the others are read-only or have their own spec fields.
+    """
     return attribute.name == "avatar" or not (
         attribute.is_hardcoded or attribute.name in OPERATOR_ATTRIBUTES
     )
@@ -297,11 +322,11 @@ def _is_declarable(attribute: AttributeSchema) -> bool:
 def _declarable(
     of: User | GroupWithMembers, schemas: Mapping[str, AttributeSchema], report: Report
 ) -> Attributes:
-    """Return the values that an object can declare without changing them.
+    """Return the entry's attribute values that a manifest can declare unchanged.
 
-    lldap holds values that it would not take: older versions and other tools wrote them. And it
-    holds empty texts that count as none, such as the picture of everybody whom bootstrap.sh created
-    without one: nothing is lost with those.
+    Oversized and invalid values are reported and skipped. lldap can hold values that it would
+    reject today, because older versions or other tools wrote them. Empty values that mean "not set"
+    are skipped silently, such as the empty avatar that bootstrap.sh gives to new accounts.
     """
     found = {}
     for name, schema in schemas.items():

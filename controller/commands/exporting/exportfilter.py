@@ -1,4 +1,4 @@
-"""Fits an export to what the operator manages already, so that applying it takes nothing away."""
+"""Adjusts an export to the existing objects, so that applying it does not revoke any access."""
 
 from collections import defaultdict
 from collections.abc import Iterator
@@ -23,9 +23,10 @@ from lldap.names import BUILT_IN_GROUPS
 
 
 class ExportFilter:
-    """Compares the selected part of lldap with the `whole` of it, and with the objects.
+    """Decides which selected entries and memberships get a manifest, given the existing objects.
 
-    With `undeclared`, what has an object already gets no manifest.
+    `whole` is all of lldap, including the entries that were not selected. With `undeclared`, an
+    entry that already has an object gets no manifest.
     """
 
     def __init__(
@@ -47,7 +48,11 @@ class ExportFilter:
         self._groups = {group.id: group for group in whole.groups}
 
     def without_declared_users(self, selected: Directory) -> Directory:
-        """Leave out the users that have objects. Such groups stay, for their other members."""
+        """Report entries that already have an object, and drop such users if `undeclared` is set.
+
+        Groups that have an object stay in the result, because the memberships of the remaining
+        users still need to be exported.
+        """
         entries: list[Entry] = [*selected.users, *selected.groups]
         found = [each for each in entries if self._is_declared(each)]
         unreadable = [e for e in found if self._live_objects.state(e) is OwnerState.UNREADABLE]
@@ -83,7 +88,7 @@ class ExportFilter:
         return replace(selected, users=[u for u in selected.users if not self._is_declared(u)])
 
     def _report_unreadable_owner(self, entry: Entry) -> None:
-        """Name an owner attribute that no operator wrote. It lets no object adopt the entry."""
+        """Report an unparsable owner attribute, which prevents the entry from being adopted."""
         if isinstance(entry, User):
             steps = webui.clear_field("Users", quoted(entry.id), MARK_ATTRIBUTE)
         else:
@@ -98,7 +103,7 @@ class ExportFilter:
             self._report.note(f"the object for {entry_label(entry)} will say Conflict: {why}")
 
     def _note_undeclared_members(self, selected: Directory) -> None:
-        """Name the groups that people with a file here were given in lldap."""
+        """Report memberships that were added directly in lldap for users who have a manifest."""
         records = {
             user.id: parse_record(stored_values(user))
             for user in selected.users
@@ -117,7 +122,7 @@ class ExportFilter:
             )
 
     def without_leavers(self, selected: Directory, *, keep: bool) -> Directory:
-        """Name the accounts whose object and file were deleted. With `keep` they are exported."""
+        """Report accounts whose LldapUser and file were deleted, and drop them unless `keep`."""
         leavers = {
             user.id
             for user in selected.users
@@ -136,7 +141,11 @@ class ExportFilter:
         return replace(selected, users=[u for u in selected.users if keep or u.id not in leavers])
 
     def fit(self, content: Content) -> Content:
-        """Add to the content what the manifests must leave out, and what they must keep."""
+        """Return `content`, completed with information from the existing objects and grants.
+
+        This includes the groups, memberships and attributes that get no manifest, and the
+        namespaces that each group must continue to allow.
+        """
         directory, live_objects = self._with_own_attributes(content.directory), self._live_objects
         left_out = {name_of(g) for g in directory.groups if self._gets_no_manifest(g)}
         left_out |= self._included_elsewhere({name_of(g) for g in directory.groups} - left_out)
@@ -182,7 +191,7 @@ class ExportFilter:
         return found
 
     def _with_own_attributes(self, directory: Directory) -> Directory:
-        """Give back the operator's attributes, which the content lacks."""
+        """Return the selected entries with all attributes again, including the operator's own."""
         users = {user.id: user for user in self._whole.users}
         return replace(
             directory,
@@ -200,7 +209,11 @@ class ExportFilter:
     def _omitted_memberships(
         self, directory: Directory, *, access_only: bool
     ) -> Iterator[tuple[str, str]]:
-        """Yield the memberships that have an object, and those that the group would refuse."""
+        """Yield the (username, group name) pairs to leave out of the manifests.
+
+        A membership is left out if an LldapMembership already declares it, or if the existing
+        LldapGroup is not known to allow the namespace of the new objects.
+        """
         users, namespace = {user.id: user for user in directory.users}, self._place.namespace
         copies = not (self._undeclared or access_only)
         for group in directory.groups:
@@ -224,12 +237,17 @@ class ExportFilter:
             yield from ((member, name_of(group)) for member in left_out)
 
     def _has_own_object(self, user: User, group: GroupWithMembers, *, copies: bool) -> bool:
-        """Tell whether a membership is left to its LldapMembership, which `copies` would export."""
+        """Return whether to skip a membership because an LldapMembership already declares it.
+
+        If `copies` is set, an LldapMembership that was found in the cluster is exported again.
+        """
         if self._live_objects.has_membership(user, group):
             return not copies
         if not any(e.has_membership for e in parse_record(stored_values(user)).grants_for(group)):
             return False
-        # Only lldap's record tells of the object. If all files are lost, it has to be written anew.
+        # The account's record of grants mentions an LldapMembership that was not found in the
+        # cluster. If the user has no file either, the manifests may have been lost, and the
+        # membership may need to be exported again.
         if self._existing.find_entry(user) or not (copies or self._live_objects.is_gone(user)):
             return True
         self._report.note(
@@ -239,7 +257,7 @@ class ExportFilter:
         return False
 
     def _grants(self) -> Iterator[tuple[User, GroupWithMembers, Grant]]:
-        """Yield each reason for which this operator keeps somebody in a group."""
+        """Yield each grant that this operator has recorded for a current member of a group."""
         for user in self._whole.users:
             for reason in parse_record(stored_values(user)).all_grants():
                 group = self._groups.get(reason.group_id)
@@ -258,14 +276,16 @@ class ExportFilter:
     def _namespaces_in_use(
         self, directory: Directory, omitted: set[tuple[str, str]]
     ) -> dict[str, set[str]]:
-        """Return by group the namespaces whose members would leave if it did not allow them."""
+        """Return the namespaces that each group must allow so as not to lose current members."""
         moving_in = {user.id for user in directory.users if not self._live_objects.has_object(user)}
         found: dict[str, set[str]] = defaultdict(set)
         for user, group, reason in self._grants():
             key = name_of(group)
             if reason.source is not Source.INCLUDE:
                 is_replaced = user.id in moving_in and (user.id, key) not in omitted
-                # A built-in group never gets a namespace that it has not allowed before.
+                # For a built-in group, add the namespace only if the grant already came from
+                # outside the LldapGroup's namespace (`shared`). An export must not open a
+                # privileged group to a namespace that it did not allow before.
                 if reason.shared or not (is_replaced or key in BUILT_IN_GROUPS):
                     found[key].add(reason.namespace)
             elif included := self._included_by(reason):
@@ -277,7 +297,11 @@ class ExportFilter:
         return {key: namespaces - {""} for key, namespaces in found.items()}
 
     def _included_elsewhere(self, exported: set[str]) -> set[str]:
-        """Return the groups whose members would lose another group if the namespace had them."""
+        """Report and return the groups that cannot be adopted without breaking an includeGroups.
+
+        Suppose that `media` includes the unmanaged group `family`. If `family` got an LldapGroup in
+        a namespace that `media` does not allow, its members would be removed from `media`.
+        """
         namespace, found = self._place.namespace, {}
         for _, group, reason in self._grants():
             included = self._included_by(reason)
@@ -302,6 +326,9 @@ class ExportFilter:
 
 
 def _was_created(entry: Entry) -> bool:
-    """Tell whether an object that takes the entry back would delete it by default."""
+    """Return whether an operator originally created the account or group.
+
+    An object that adopts such an entry again deletes it by default when the object is deleted.
+    """
     former = last_owner(entry)
     return former is not None and former.origin is Origin.CREATED

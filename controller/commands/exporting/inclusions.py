@@ -1,8 +1,8 @@
 """Reconstructs spec.includeGroups from the records of grants, because lldap cannot nest groups.
 
-If `media` includes `family`, the operator adds each member of `family` to `media`, and writes that
-reason into the member's attribute kubernetes-grants. The reason outlasts a retained LldapGroup. A
-new LldapGroup without includeGroups would take those members out.
+If `media` includes `family`, the operator adds each member of `family` to `media`, and records that
+grant in the member's attribute kubernetes-grants. The grant remains after the LldapGroup is deleted
+with Retain. A new LldapGroup without includeGroups would remove those members from `media`.
 """
 
 from collections import defaultdict
@@ -18,10 +18,10 @@ from lldap import Directory, GroupWithMembers
 
 
 class Inclusions:
-    """The groups that each group includes, as far as the records of its members show."""
+    """The spec.includeGroups of each group, as far as its members' records of grants reveal it."""
 
     def __init__(self, whole: Directory) -> None:
-        """Read the records of all accounts, also of those that get no manifest."""
+        """Read the record of grants of every account, including accounts that get no manifest."""
         self._groups = {name_of(each): each for each in whole.groups}
         self._in_bin = {each.id for each in whole.users if recycle_state(each)}
         # The keys of both mappings are the uuids of the including groups.
@@ -37,13 +37,14 @@ class Inclusions:
                     self._indirect_members[grants[0].group_uuid].add(user.id)
 
     def names_by_group(self, selected: Directory) -> dict[str, set[str]]:
-        """Return spec.includeGroups for each selected group, by the group's key."""
+        """Return spec.includeGroups for each selected group, keyed by the normalized group name."""
         return {name_of(each): self._included_names[each.uuid] for each in selected.groups}
 
     def without_included_members(self, selected: Directory) -> Directory:
-        """Leave out the members whose only reason is includeGroups.
+        """Remove from each group the accounts that are members only through spec.includeGroups.
 
-        A membership of their own would keep them in the group after they left the included group.
+        If those memberships were exported as direct memberships, the accounts would stay in the
+        group after leaving the included group.
         """
         groups = [
             each.with_members(each.members - self._indirect_members[each.uuid])
@@ -52,7 +53,7 @@ class Inclusions:
         return replace(selected, groups=groups)
 
     def note_effects(self, content: Content, report: Report) -> None:
-        """Say that includeGroups may be incomplete, and whose access it will change."""
+        """Warn that the exported includeGroups may be incomplete, or may add or remove members."""
         for key, names in sorted(content.includes.items()):
             if names and key not in content.groups_without_manifest:
                 report.note(
@@ -62,7 +63,10 @@ class Inclusions:
                     self._note_changed_members(self._groups[key], report)
 
     def _note_changed_members(self, group: GroupWithMembers, report: Report) -> None:
-        """Name the people who joined or left an included group while `group` had no object."""
+        """Report the members that applying the group's includeGroups would add or remove.
+
+        These people joined or left an included group while `group` had no LldapGroup.
+        """
         names = self._included_names[group.uuid]
         included = [each for each in self._groups.values() if each.display_name in names]
         expected = {user for each in included for user in each.members}

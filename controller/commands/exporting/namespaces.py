@@ -1,8 +1,9 @@
-"""Predicts whether the operator will let a new object in some namespace adopt an entry.
+"""Predicts whether the operator will let a new object in a given namespace adopt an lldap entry.
 
-Only objects in the namespace of the built-in groups adopt admins, or groups that have members,
-without an invitation. A kustomization may put the new files into another namespace, such as that
-of lldap itself. The operator's own rules are in controller/access/privileges.py.
+By default, an object outside the namespace of the built-in groups needs an invitation to adopt an
+admin, or a group that has members. This matters because a kustomization may put new files into
+another namespace, such as that of lldap itself. The checks that the operator itself makes are in
+controller/access/privileges.py.
 """
 
 from collections.abc import Sequence
@@ -24,11 +25,12 @@ from lldap.names import BUILT_IN_GROUPS
 def check_adoption(
     made: Sequence[Manifest], content: Content, report: Report, *, folders_namespace: str | None
 ) -> None:
-    """Say which of the manifests the operator would refuse with NotAdopted.
+    """Report the manifests that the operator would refuse with the reason NotAdopted.
 
-    `folders_namespace` is the namespace that the output folder has chosen, or None if the command
-    line named one. If that namespace causes the refusals, raise ConfigError, because files that
-    were written there would keep their namespace when the command is repeated.
+    `folders_namespace` is the namespace that was derived from the output folder, or None if the
+    command line named a namespace. If the derived namespace causes a refusal, raise ConfigError so
+    that nothing is written. Files that were written would keep the wrong namespace when the command
+    is repeated.
     """
     if (settings := content.live_objects.settings) is None:
         return
@@ -59,11 +61,12 @@ def check_adoption(
 
 
 def can_lock_out(user: User, namespace: str, content: Content) -> bool:
-    """Return whether the account's groups let a new LldapUser in the namespace disable it."""
+    """Return whether a new LldapUser in `namespace` may disable the account, given its groups."""
     settings = content.live_objects.settings
     if settings is None or settings.may_write_privileged(namespace):
         return True
-    # An invitation does not help here. Such an object adopts nothing, and says ProtectedAccount.
+    # If the account is in a built-in group that does not allow the namespace, the LldapUser cannot
+    # adopt the account even with an invitation. It reports ProtectedAccount instead.
     is_protected = any(
         name_of(each) in BUILT_IN_GROUPS and not _allows(each, namespace, content)
         for each in _groups_of(user, content)
@@ -72,7 +75,7 @@ def can_lock_out(user: User, namespace: str, content: Content) -> bool:
 
 
 def _is_too_privileged(entry: Entry, namespace: str, content: Content) -> bool:
-    """Return whether adopting the entry would give the namespace access that it may not have."""
+    """Return whether the account or group is too privileged to be adopted from `namespace`."""
     settings, owner_attr, former = (
         content.live_objects.settings,
         parse_owner(entry.attributes),
@@ -94,7 +97,7 @@ def _is_too_privileged(entry: Entry, namespace: str, content: Content) -> bool:
 
 
 def _is_closed(group: Group, namespace: str, content: Content) -> bool:
-    """Return whether the group is privileged, or belongs to a namespace that does not share it."""
+    """Return whether the group is privileged, or is owned elsewhere and disallows `namespace`."""
     owner_attr = parse_owner(group.attributes)
     is_foreign = isinstance(owner_attr, OwnerAttribute) and owner_attr.namespace != namespace
     return is_reserved(group.display_name) or (

@@ -1,4 +1,4 @@
-"""Finds in lldap what a manifest needs to restore an entry of the recycle bin."""
+"""Recovers from lldap the fields for a manifest that restores an entry from the recycle bin."""
 
 from collections.abc import Iterator
 from dataclasses import replace
@@ -28,7 +28,11 @@ from lldap.names import group_key
 
 
 def with_former_names(directory: Directory) -> Directory:
-    """Give each group name that is free to the group in the bin that had it last."""
+    """Return the directory with the groups in the recycle bin listed under their former names.
+
+    A group gets its former name only if no current group uses that name. If several deleted groups
+    had the same name, the most recently deleted group gets it.
+    """
     taken = {name_of(each) for each in directory.groups}
     found = sorted(
         (s.deleted_at, g.id, s.name) for g in directory.groups if (s := recycle_state(g))
@@ -46,8 +50,13 @@ def find_restored(
     existing: Existing,
     report: Report,
 ) -> Iterator[tuple[str, Restored]]:
-    """Yield the uuid and the object of each entry that needs a new file. Report on all entries."""
-    ids = {each.id for each in named.groups}  # Only `whole` has the members that are in the bin.
+    """Yield the uuid and the restoring object of each entry in `named` that is in the recycle bin.
+
+    An entry that already has an object or a file is not yielded. For every entry in the recycle
+    bin, report how to restore it or why this command cannot.
+    """
+    # Take the groups from `whole`, because `named` omits members that are in the recycle bin.
+    ids = {each.id for each in named.groups}
     entries: list[Entry] = [*named.users, *(each for each in whole.groups if each.id in ids)]
     for entry, state in ((e, s) for e in entries if (s := recycle_state(e))):
         stay, owner_attr, kind = describe_stay(entry, state), state.owner_attr, kind_of(entry)
@@ -75,7 +84,8 @@ def find_restored(
 def _user_spec(user: User, state: RecycleState, name: str, whole: Directory) -> dict[str, Any]:
     spec: dict[str, Any] = {"email": min(state.emails or [user.email])}
     grants, record = parse_record(stored_values(user)), read_record(user)
-    # The operator gives back the groups that were added in lldap, and they stay undeclared.
+    # Declare only the groups that the former spec.groups granted. The operator restores the
+    # memberships that were added directly in lldap without a declaration.
     if groups := {
         group.display_name
         for group in whole.groups
@@ -87,7 +97,9 @@ def _user_spec(user: User, state: RecycleState, name: str, whole: Directory) -> 
         spec["expiresAt"] = format_time(state.expires_at)
     if state.secret not in {"", default_secret_name(name)}:
         spec["passwordSecretRef"] = {"name": state.secret, "key": DEFAULT_KEY}
-    # A lock-out overwrites the record, and only the username still hints at an application.
+    # A lock-out overwrites the password record, which showed that the operator managed the
+    # password. After that, only the username's prefix suggests that the account is an
+    # application's.
     is_hinted = has_disabled_address(user) and user.id.startswith(policies.APPLICATION_PREFIX)
     if state.secret and (is_hinted or (record and record.stage is Stage.MANAGED)):
         spec["passwordPolicy"] = PasswordPolicy.GENERATE.value
@@ -96,7 +108,7 @@ def _user_spec(user: User, state: RecycleState, name: str, whole: Directory) -> 
 
 
 def _why_disabled(user: User, state: RecycleState, live_objects: LiveObjects) -> str:
-    """Say why a lock-out has to outlast the restore, or return an empty text."""
+    """Return why the restored account must stay disabled, or "" if it can be enabled."""
     if not has_disabled_address(user):
         return ""
     record = read_record(user)
@@ -111,7 +123,8 @@ def _why_disabled(user: User, state: RecycleState, live_objects: LiveObjects) ->
 def _unknown(entry: Entry, state: RecycleState) -> str:
     check = "lldap does not remember all of the former file, so check"
     if not isinstance(entry, User):
-        # The members' records of grants show includeGroups until the group is emptied.
+        # Until the deleted group is emptied, includeGroups can be recovered from its members'
+        # records of grants. Afterwards it must be checked by hand too.
         return (
             f"{check} allowedNamespaces{', includeGroups' * state.is_locked_out} and exactMembers"
         )
