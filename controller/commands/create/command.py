@@ -1,7 +1,8 @@
-"""The command `create`.
+"""Runs the command `create`, which checks that a name is free and writes the new manifest.
 
-An application's file has only its LldapUser. The built-in group's list of namespaces is shared, so
-it stays in a file of its own, where a copy of an application's file cannot replace it.
+An application's file contains only its LldapUser. All applications share spec.allowedNamespaces of
+a built-in group, so that LldapGroup has its own file. Otherwise, applying one application's file
+could remove the namespaces of the others.
 """
 
 import argparse
@@ -51,7 +52,8 @@ _POWERS: Final = {
 def main(arguments: argparse.Namespace, servers: Servers) -> int:
     """Run the command and return its exit code."""
     report, instance = Report(sys.stderr), servers.setting("lldap_instance")
-    manifest_of(arguments, _PEOPLE, instance)  # A wrong command line does not wait for a server.
+    # Validate the arguments first, so that a mistake is reported without waiting for a server.
+    manifest_of(arguments, _PEOPLE, instance)
     live = (
         ClusterState(instance)
         if arguments.dry_run == "client"
@@ -154,7 +156,11 @@ def _allows(group: ExistingManifest, namespace: str, home: str) -> bool:
 def _allow(
     folder: Folder, group: str, written: ExistingManifest | None, namespace: str, live: ClusterState
 ) -> str:
-    """Open a built-in group to the namespace, unless that could close it to another. Say which."""
+    """Add `namespace` to a built-in group's spec.allowedNamespaces in the output folder.
+
+    Write nothing if that could drop another namespace from the list. Return a message that says
+    what was done, or what must be done by hand.
+    """
     done = f"whoever may write lldap objects or read Secrets in {namespace} can {_POWERS[group]}"
     to_do = _how_to_allow(group, namespace, live.instance)
     name = virtual_name(live.instance, group)
@@ -184,8 +190,9 @@ def _allow(
 def _add_built_in(
     folder: Folder, group: str, served: Resource, namespaces: set[str], instance: str
 ) -> bool:
-    """Write the file of a built-in group, and tell whether that was safe."""
-    # Such fields come from a file elsewhere, and two files would replace each other's.
+    """Write a new file for a built-in group's LldapGroup. Return False if that would be unsafe."""
+    # If the LldapGroup in the cluster sets allowedNamespaces or exactMembers, it probably has a
+    # manifest elsewhere. Two manifests for one object would overwrite each other's fields.
     if served.spec.get(ALLOWED_NAMESPACES) or is_exact(served):
         return False
     spec = {"displayName": group, ALLOWED_NAMESPACES: sorted(namespaces)}

@@ -1,4 +1,4 @@
-"""Reads for `create` what the cluster and lldap have, as far as they can be read."""
+"""Reads the cluster and lldap, where reachable, so that `create` can detect names in use."""
 
 from collections.abc import Iterator
 from dataclasses import dataclass, field
@@ -28,7 +28,10 @@ from lldap.names import group_key
 
 @dataclass(slots=True)
 class ClusterState:
-    """Holds the objects of the cluster, and the users and groups of lldap."""
+    """The operator's objects in the cluster, and the accounts and groups in lldap.
+
+    A list is empty if its server could not be read.
+    """
 
     instance: str
     objects: list[Resource] = field(default_factory=list)
@@ -38,7 +41,7 @@ class ClusterState:
 
     @classmethod
     def read(cls, servers: Servers, report: Report) -> Self:
-        """Read both servers, and report the one that cannot be read."""
+        """Read lldap and the cluster. If either is unreadable, print a note and continue."""
         live = cls(servers.setting("lldap_instance"))
         try:
             servers.use_operator()
@@ -61,19 +64,26 @@ class ClusterState:
         return live
 
     def lacks_namespace(self, name: str) -> bool:
-        """Tell whether the cluster says so. The caller's role need not allow the question."""
+        """Return whether the API server confirms that the namespace does not exist.
+
+        Other errors return False, because the caller may lack the permission to get namespaces.
+        """
         try:
             return self.kube is not None and not self.kube.namespace(name)
         except ApiFailure as error:
             return isinstance(error, StatusError) and error.kind is StatusKind.NOT_FOUND
 
     def group_names(self) -> set[str]:
-        """Return the names of all groups, as lldap compares them."""
+        """Return the normalized names of all groups that lldap has or an LldapGroup declares."""
         declared = {lldap_name_of(each) for each in self.objects if each.kind == LLDAP_GROUP.kind}
         return declared | {name_of(each) for each in self.entries if not isinstance(each, User)}
 
     def describe_namesakes(self, new: Resource, former: set[str]) -> Iterator[str]:
-        """Say what has the name or the address of a new object, apart from its `former` holders."""
+        """Yield a message for each object or lldap entry that conflicts with the new object.
+
+        A conflict is the same name or the same e-mail address. The addresses of the usernames in
+        `former` may be reused, because those people are disabled or deleted.
+        """
         name, address = lldap_name_of(new), new.spec.get("email", "").lower()
         for each in (each for each in self.objects if each.kind == new.kind):
             is_ours = instance_of(each.raw) == self.instance
@@ -94,14 +104,17 @@ class ClusterState:
                 yield describe_used_address(new, f"lldap's {entry_label(entry)}")
 
     def built_in(self, name: str) -> Resource | None:
-        """Return the object of a built-in group by its name."""
+        """Return the LldapGroup of a built-in group, given its metadata.name, or None."""
         served = (e for e in self.objects if ready_of(e.recorded).get("reason") == Reason.BUILT_IN)
         return next((each for each in served if each.name == name), None)
 
     def guarded_namespaces(self, group: Resource) -> set[str] | None:
-        """Return the namespaces whose accounts stay in a built-in group until it gets a list.
+        """Return the namespaces that a built-in group's first spec.allowedNamespaces must include.
 
-        Return None if there may be some, and lldap's record of them cannot be read.
+        Until the LldapGroup that the operator created is first edited, the guard against mass
+        deletion keeps existing members from other namespaces in the group. A list that omitted
+        their namespaces would remove those members. Return None if there may be such members but
+        their records of grants cannot be read from lldap.
         """
         if not is_blank(group):
             return set()

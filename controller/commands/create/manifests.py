@@ -1,4 +1,4 @@
-"""Makes the manifest of a person, a group or an application from a command line."""
+"""Builds the manifest of a user, group or application from the arguments of `create`."""
 
 import argparse
 import csv
@@ -35,7 +35,10 @@ _FLAGS: Final = {"email": "--email", "displayName": "--display-name", "groups": 
 def manifest_of(
     arguments: argparse.Namespace, namespace: str, instance: str, groups: Collection[str] = ()
 ) -> Manifest:
-    """Return the manifest, given the known groups. Raises ConfigError for an invalid one."""
+    """Build the manifest that the arguments describe. Raise ConfigError if it would be invalid.
+
+    `groups` has the names of the known groups, which are not split at commas in `--group`.
+    """
     if arguments.kind == "group":
         kind, spec, names = LLDAP_GROUP, _group(arguments), ObjectNames("group")
         key = group_key(spec["displayName"])
@@ -54,7 +57,7 @@ def manifest_of(
 
 
 def new_manifest(kind: Kind, key: str, spec: dict[str, Any], instance: str) -> Manifest:
-    """Return the manifest of the object NAMESPACE/NAME."""
+    """Build the manifest of an object whose `key` has the form NAMESPACE/NAME."""
     namespace, _, name = key.partition("/")
     metadata: dict[str, Any] = {"name": name, "namespace": namespace}
     if instance != DEFAULT_INSTANCE:
@@ -74,7 +77,7 @@ def _group(arguments: argparse.Namespace) -> dict[str, Any]:
 
 
 def _split_groups(flags: list[str], known: Collection[str]) -> Iterator[str]:
-    """Split at commas as kubectl does, but not the name of a known group."""
+    """Split the values of `--group` at commas, unless a whole value names a known group."""
     for text in flags:
         if group_key(text) in known or "," not in text or not text.isprintable():
             yield text
@@ -92,7 +95,7 @@ def _user(arguments: argparse.Namespace, known: Collection[str]) -> dict[str, An
     if arguments.kind == "user":
         if not arguments.email:
             raise mistaken("--email", "is missing. lldap needs an address for each user")
-        # Without a display name, lldap gives applications no cn.
+        # Default to the username, because lldap returns no LDAP `cn` without a display name.
         spec["displayName"] = arguments.display_name or arguments.name
         spec["passwordPolicy"] = PasswordPolicy.GENERATE_ONCE.value
         spec["profilePolicy"] = ProfilePolicy.INITIAL_ONLY.value
@@ -100,7 +103,9 @@ def _user(arguments: argparse.Namespace, known: Collection[str]) -> dict[str, An
     else:
         if not arguments.namespace:
             raise mistaken("--namespace", "is missing. Name the one in which the application runs")
-        # With its present username, the application would lose its password at once.
+        # Add the prefix so that the LldapUser does not adopt an account that the application
+        # already uses. Adopting it would immediately replace the password that the application logs
+        # in with.
         spec["username"] = name = APPLICATION_PREFIX + arguments.name.removeprefix(
             APPLICATION_PREFIX
         )
