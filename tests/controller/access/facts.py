@@ -1,4 +1,4 @@
-"""Objects and grants for the tables of who is in a group."""
+"""Provides sample objects and grants for the tests of group membership decisions."""
 
 from dataclasses import replace
 

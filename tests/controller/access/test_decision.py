@@ -1,7 +1,8 @@
-"""The rules of docs/reference/access.md as tables: facts in, decision out.
+"""Tests the decision whether an account joins, stays in or leaves a group.
 
-Every row is about the account alice and the group devs, both of the namespace `home` unless the row
-says otherwise. It gives the verdict, its cause, and the reasons that the record is to have.
+The tables follow the rules in docs/reference/access.md. Each row is about the account alice and the
+group devs, both in the namespace `home` unless the row says otherwise. A row gives the expected
+verdict, its cause, and the grants (the recorded causes of the membership) to store afterwards.
 """
 
 from dataclasses import replace
@@ -44,7 +45,10 @@ def in_lldap(name):
 
 
 def group(*grants, name="devs", **facts):
-    """A group with an active object. The account is a member if a reason is recorded."""
+    """Build the facts about a group that has an active LldapGroup.
+
+    By default, the account is a member of the group if any `grants` are given.
+    """
     defaults = {"owner": obj(name), "is_active": True, "is_member": bool(grants)}
     return GroupFacts(
         group=in_lldap(name),
@@ -85,7 +89,7 @@ def row(title, facts, outcome, *, team=IN_TEAM, **account):
 
 
 def outcome_of(account, facts):
-    """Say the decision in a few words, such as "JOIN GROUPS: groups"."""
+    """Summarize the decision as a short string, such as "JOIN GROUPS: groups"."""
     decision = decide(account, facts)
     soon = " soon out" if decision.leaves_soon else ""
     outdated = " outdated" if any(each.is_outdated for each in decision.evaluations) else ""
@@ -165,7 +169,7 @@ def table(*rows):
         owner=obj("alice", deleting=True, deletionPolicy="Retain"),
     ),
 )
-def test_a_name_in_spec_groups(account, facts, outcome):
+def test_decide_joins_keeps_or_leaves_group_according_to_spec_groups(account, facts, outcome):
     assert outcome_of(account, facts) == outcome
 
 
@@ -250,7 +254,9 @@ def test_a_name_in_spec_groups(account, facts, outcome):
         "LEAVE MEMBERSHIP_DELETED",
     ),
 )
-def test_a_membership(account, facts, outcome):
+def test_decide_joins_keeps_or_leaves_group_according_to_explicit_membership(
+    account, facts, outcome
+):
     assert outcome_of(account, facts) == outcome
 
 
@@ -306,7 +312,7 @@ def test_a_membership(account, facts, outcome):
         team=group(name="team", is_member=True, owner=EXACT),
     ),
 )
-def test_an_included_group(account, facts, outcome):
+def test_decide_joins_keeps_or_leaves_group_according_to_include_groups(account, facts, outcome):
     assert outcome_of(account, facts) == outcome
 
 
@@ -365,7 +371,7 @@ def test_an_included_group(account, facts, outcome):
     ),
     row("another operator's holds", group(BY_NAME, THEIRS), "KEEP FOREIGN: groups of theirs"),
 )
-def test_several_reasons(account, facts, outcome):
+def test_decide_combines_grants_from_several_sources_into_one_verdict(account, facts, outcome):
     assert outcome_of(account, facts) == outcome
 
 
@@ -460,7 +466,7 @@ def test_several_reasons(account, facts, outcome):
         "IGNORE PROTECTED: groups",
     ),
 )
-def test_allowed_namespaces(account, facts, outcome):
+def test_decide_restricts_group_members_to_allowed_namespaces(account, facts, outcome):
     assert outcome_of(account, facts) == outcome
 
 
@@ -503,7 +509,7 @@ def test_allowed_namespaces(account, facts, outcome):
         is_own_account=True,
     ),
 )
-def test_exact_members(account, facts, outcome):
+def test_decide_removes_members_without_grant_under_exact_members(account, facts, outcome):
     assert outcome_of(account, facts) == outcome
 
 
@@ -600,11 +606,11 @@ def test_exact_members(account, facts, outcome):
         is_from_other_namespace=True,
     ),
 )
-def test_the_state_of_the_account(account, facts, outcome):
+def test_decide_restricts_groups_of_disabled_or_newly_adopted_account(account, facts, outcome):
     assert outcome_of(account, facts) == outcome
 
 
-def test_a_group_that_the_account_leaves_passes_it_up_no_more():
+def test_decide_all_removes_account_from_parent_group_when_leaving_included_group():
     keeps_admins = Inclusion(in_lldap("lldap_admin"), "lldap_admin", adds=False)
     team = group(name="team", is_member=True, owner=EXACT, is_overdue=True)
     groups = {
@@ -617,14 +623,14 @@ def test_a_group_that_the_account_leaves_passes_it_up_no_more():
     assert [each.verdict.name for each in decide_all(alice, [7, 8])] == ["LEAVE", "LEAVE"]
 
 
-def test_a_name_takes_a_retained_member_over_as_one_that_was_added_in_lldap():
+def test_spec_groups_grant_treats_retained_member_as_added_in_lldap():
     retained = written(deleting=True, deletionPolicy="Retain")
     devs = group(BY_M, spec_name=named(), memberships=[retained])
     alice = AccountFacts(author=US, groups={7: devs}, owner=obj("alice"), is_active=True)
     assert decide(alice, devs).grants == (replace(BY_NAME, given=False),)
 
 
-def test_a_group_passes_up_the_member_whom_its_inclusion_only_keeps():
+def test_account_joins_parent_group_when_included_group_keeps_but_does_not_add_members():
     keeps_admins = Inclusion(in_lldap("lldap_admin"), "lldap_admin", adds=False)
     groups = {
         7: group(inclusions=INCLUDES_TEAM),
@@ -634,7 +640,7 @@ def test_a_group_passes_up_the_member_whom_its_inclusion_only_keeps():
     assert outcome_of(AccountFacts(author=US, groups=groups), groups[7]) == "JOIN INCLUDED: include"
 
 
-def test_an_account_joins_through_a_group_that_it_has_yet_to_join():
+def test_account_joins_parent_group_through_nested_include_groups_in_one_decision():
     groups = {
         7: group(inclusions=INCLUDES_TEAM),
         8: group(name="team", inclusions=[Inclusion(in_lldap("lldap_admin"), "lldap_admin")]),
@@ -650,15 +656,15 @@ def plan_for(devs, **account):
     return AccessPlan(found, alice, decide_all(alice, groups), [], [], GrantRecord())
 
 
-def test_the_preview_of_a_deletion_names_only_the_groups_that_are_lost():
+def test_leaves_after_deletion_lists_only_groups_that_account_would_lose():
     plan = plan_for(group(RETAINED, owner=EXACT))
     assert [each.group.display_name for each in leaves_after_deletion(plan)] == ["devs"]
 
 
-def test_an_inclusion_that_waits_for_a_password_adds_the_account_when_its_object_goes():
+def test_joins_without_owner_lists_including_group_while_account_awaits_password():
     plan = plan_for(group(inclusions=INCLUDES_TEAM), joining_blocked=Cause.AWAITS_PASSWORD)
     assert [each.group.display_name for each in plan.joins_without_owner] == ["devs"]
 
 
-def test_a_group_that_is_no_longer_named_is_one_too_many():
+def test_plan_reports_group_as_extra_when_removed_from_spec_groups():
     assert plan_for(group(BY_NAME)).extra == {"devs": Cause.NOT_NAMED}

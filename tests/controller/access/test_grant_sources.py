@@ -1,4 +1,4 @@
-"""The record of reasons in the whole operator: other clusters, restores, moves and upgrades."""
+"""Tests group memberships in the whole operator across clusters, restores, moves and upgrades."""
 
 from collections import Counter
 
@@ -38,7 +38,7 @@ def set_record(bed, user, values):
 
 
 def forget_authors(bed, user):
-    """Make the account's record one of the release before authors were recorded."""
+    """Rewrite the account's record of grants in the older format, which names no authors."""
     set_record(bed, user, reason_values(Directory(bed).user(user).attributes[GRANTS_ATTRIBUTE]))
 
 
@@ -46,7 +46,7 @@ def forget_authors(bed, user):
 
 
 @pytest.mark.parametrize("state", ["managed", "retained", "of an older release"])
-def test_two_clusters_leave_each_others_readers_alone(state):
+def test_two_clusters_do_not_remove_each_others_members_from_built_in_group(state):
     one = Bed()
     allow(one, READERS, "team-a")
     one.user("auth", groups=["lldap_strict_readonly"], deletionPolicy="Retain")
@@ -64,8 +64,9 @@ def test_two_clusters_leave_each_others_readers_alone(state):
     assert "removeUserFromGroup" not in one.mutations() + two.mutations()
 
 
-def test_a_status_in_another_namespace_spares_no_admin():
-    bed = Bed()  # It lacks deploy/policies, which reserve the status.
+def test_exact_members_removes_admin_despite_forged_membership_status():
+    # This cluster lacks deploy/policies, which would reject the forged status below.
+    bed = Bed()
     bed.settle()
     bed.merge("LldapGroup", ADMINS, {"spec": {"exactMembers": True}}, OWN)
     admins = bed.get("LldapGroup", ADMINS, OWN)["status"]
@@ -82,7 +83,7 @@ def test_a_status_in_another_namespace_spares_no_admin():
 
 
 @pytest.mark.parametrize("restart", [False, True], ids=["running", "restarted"])
-def test_an_older_database_brings_no_revoked_membership_back(restart):
+def test_revoked_memberships_are_removed_again_after_database_restore(restart):
     bed = Bed()
     allow(bed, ADMINS, "team-a")
     for name in ("payroll", "vpn", "wiki", "choir"):
@@ -107,12 +108,14 @@ def test_an_older_database_brings_no_revoked_membership_back(restart):
     resync(bed)
     assert groups_of(bed, "nora") == {"wiki", "choir"}
     assert bed.ready("LldapUser", "nora") == VERIFIED
-    backups.force_delete(bed, "LldapMembership", "nora-wiki")  # The record is trusted again.
+    # The operator trusts the record of grants again, so nora keeps wiki when the LldapMembership
+    # disappears without its finalizer having run.
+    backups.force_delete(bed, "LldapMembership", "nora-wiki")
     resync(bed)
     assert groups_of(bed, "nora") == {"wiki", "choir"}
 
 
-def test_an_admin_stays_while_a_new_install_adopts_it_into_another_namespace():
+def test_admin_stays_in_lldap_admin_while_new_install_adopts_account_in_other_namespace():
     bed = Bed(adoption=Adoption.ALWAYS)
     allow(bed, ADMINS, "team-b")
     bed.user("nils", "team-b", groups=["lldap_admin"], deletionPolicy="Retain")
@@ -148,14 +151,14 @@ def payroll():
     return bed
 
 
-def test_a_moved_group_keeps_nobody_of_a_namespace_that_it_does_not_allow(payroll):
+def test_group_moved_to_other_namespace_loses_members_of_former_namespace(payroll):
     move_payroll(payroll)
     wait_out(payroll)
     assert payroll.ready("LldapGroup", "payroll") == VERIFIED
     assert Directory(payroll).members("payroll") == set()
 
 
-def test_a_group_that_moved_before_the_upgrade_keeps_members_until_its_spec_changes(payroll):
+def test_group_moved_before_upgrade_keeps_members_until_spec_changes(payroll):
     bed = payroll
     move_payroll(bed)
     bed.settle()
@@ -171,7 +174,7 @@ def test_a_group_that_moved_before_the_upgrade_keeps_members_until_its_spec_chan
     assert Directory(bed).members("payroll") == set()
 
 
-def test_a_retained_user_and_its_retained_group_move_to_another_namespace_together(payroll):
+def test_retained_user_keeps_retained_group_when_both_move_to_other_namespace(payroll):
     bed = payroll
     for kind, name in (("LldapUser", "bob"), ("LldapGroup", "payroll")):
         bed.merge(kind, name, {"spec": {"deletionPolicy": "Retain"}}, "team-b")
@@ -187,7 +190,7 @@ def test_a_retained_user_and_its_retained_group_move_to_another_namespace_togeth
     assert "removeUserFromGroup" not in bed.mutations()
 
 
-def test_an_admin_whom_its_namespace_can_no_longer_remove_is_not_ready():
+def test_user_reports_protected_account_when_namespace_can_no_longer_revoke_admin():
     bed = Bed()
     bed.user("carol", OWN, groups=["lldap_admin"])
     bed.run(3)
@@ -201,10 +204,10 @@ def test_an_admin_whom_its_namespace_can_no_longer_remove_is_not_ready():
     assert bed.ready("LldapUser", "carol", OWN) == VERIFIED
 
 
-# --- what other namespaces can do ------------------------------------------------------------
+# --- limits on other namespaces --------------------------------------------------------------
 
 
-def test_a_built_in_group_is_included_only_from_a_namespace_that_it_allows():
+def test_include_groups_adds_admins_only_while_lldap_admin_allows_namespace():
     bed = Bed()
     Directory(bed).make_user("boss", "lldap_admin")
     bed.group("ops", allowedNamespaces=["*"], includeGroups=["lldap_admin"])
@@ -219,7 +222,7 @@ def test_a_built_in_group_is_included_only_from_a_namespace_that_it_allows():
     assert Directory(bed).members("ops") == set()
 
 
-def test_admins_that_were_included_before_the_upgrade_stay_until_the_spec_changes():
+def test_admins_included_before_upgrade_stay_in_group_until_spec_changes():
     bed = Bed()
     Directory(bed).make_user("boss", "lldap_admin")
     allow(bed, ADMINS, "team-a")
@@ -237,7 +240,7 @@ def test_admins_that_were_included_before_the_upgrade_stay_until_the_spec_change
     assert Directory(bed).members("ops") == set()
 
 
-def test_another_namespace_gets_nobody_with_the_former_name_of_a_renamed_group():
+def test_group_of_other_namespace_gets_no_members_by_reusing_name_of_renamed_group():
     bed = Bed()
     bed.group("devs")
     bed.user("alice", groups=["devs"])
@@ -255,11 +258,11 @@ def test_another_namespace_gets_nobody_with_the_former_name_of_a_renamed_group()
     assert "renamed group" in bed.message("LldapMembership", "bob-devs")
 
 
-# --- accounts that are taken over -------------------------------------------------------------
+# --- adopted accounts -------------------------------------------------------------------------
 
 
 def former_carol(namespace):
-    """Return a bed in which that namespace has retained an account carol."""
+    """Return a test bed with the account carol, retained from an LldapUser in `namespace`."""
     bed = Bed()
     allow(bed, ADMINS, "team-a")
     bed.group("payroll")
@@ -271,7 +274,7 @@ def former_carol(namespace):
     return bed
 
 
-def test_an_account_that_is_taken_over_joins_no_group_until_its_password_is_replaced():
+def test_adopted_account_joins_no_group_until_password_is_replaced():
     bed = former_carol("team-a")
     secret = {"passwordPolicy": "Manage", "passwordSecretRef": {"name": "later"}}
     bed.user("carol", groups=["lldap_admin"], **secret)
@@ -284,7 +287,7 @@ def test_an_account_that_is_taken_over_joins_no_group_until_its_password_is_repl
     assert groups_of(bed, "carol") == {"lldap_admin", "payroll", "wiki"}
 
 
-def test_an_account_of_another_namespace_gets_rights_only_after_an_invitation():
+def test_account_adopted_from_other_namespace_becomes_admin_only_after_invitation():
     bed = former_carol("team-b")
     bed.user("carol", groups=["lldap_admin", "payroll"], **generate("carol"))
     resync(bed)
@@ -295,7 +298,7 @@ def test_an_account_of_another_namespace_gets_rights_only_after_an_invitation():
     assert "lldap_admin" in groups_of(bed, "carol")
 
 
-def test_an_included_group_passes_nobody_up_once_the_recycle_bin_has_renamed_it():
+def test_parent_group_loses_members_of_deleted_included_group_after_deletion_delay():
     bed = Bed(recycle_bin_seconds=3600, deletion_delay_seconds=30)
     bed.group("team")
     bed.group("vpn", includeGroups=["team"])
@@ -311,7 +314,7 @@ def test_an_included_group_passes_nobody_up_once_the_recycle_bin_has_renamed_it(
 # --- memberships -----------------------------------------------------------------------------
 
 
-def test_nobody_stays_when_the_second_of_two_memberships_goes_before_its_first_pass():
+def test_user_leaves_group_when_replacement_membership_is_deleted_before_reconcile():
     bed = Bed()
     bed.group("staff")
     bed.user("alice")
@@ -319,7 +322,8 @@ def test_nobody_stays_when_the_second_of_two_memberships_goes_before_its_first_p
     bed.run(30, step=15)
     bed.delete("LldapMembership", "first")
     bed.membership("alice", "staff", name="second")
-    bed.has_looked = lambda: False  # The informers go on, and the workers wait.
+    # Let the informers receive the changes, but keep the workers from reconciling them.
+    bed.has_looked = lambda: False
     bed.settle()
     del bed.has_looked
     while bed.exists("LldapMembership", "first"):
@@ -330,7 +334,7 @@ def test_nobody_stays_when_the_second_of_two_memberships_goes_before_its_first_p
     assert groups_of(bed, "alice") == set()
 
 
-def test_a_retained_user_keeps_a_named_group_when_its_namespace_goes_with_a_membership():
+def test_retained_user_keeps_spec_group_when_namespace_with_membership_is_deleted():
     bed = Bed()
     bed.group("red", "team-b", allowedNamespaces=["*"])
     bed.user("cyd", groups=["red"], deletionPolicy="Retain")
@@ -342,7 +346,7 @@ def test_a_retained_user_keeps_a_named_group_when_its_namespace_goes_with_a_memb
     assert groups_of(bed, "cyd") == {"red"}
 
 
-def test_a_membership_that_spares_an_account_without_object_is_ready():
+def test_membership_keeps_unmanaged_account_in_exact_members_group_and_is_ready():
     bed = Bed()
     bed.group("crew")
     bed.settle()
@@ -354,7 +358,7 @@ def test_a_membership_that_spares_an_account_without_object_is_ready():
     assert groups_of(bed, "mona") == {"crew"}
 
 
-def test_an_expiry_that_will_not_end_the_access_is_warned_of_beforehand():
+def test_expiring_membership_warns_in_advance_when_spec_groups_also_names_group():
     bed = Bed()
     bed.group("vpn")
     bed.user("alice", groups=["vpn"])
@@ -366,7 +370,7 @@ def test_an_expiry_that_will_not_end_the_access_is_warned_of_beforehand():
     assert warning.startswith("alice in vpn: It has an expiry, but the user will stay after that")
 
 
-def test_a_preview_of_exact_members_names_a_member_that_was_added_a_moment_ago():
+def test_dry_run_of_exact_members_names_member_just_added_in_lldap():
     bed = Bed()
     bed.settle()
     Directory(bed).make_user("eve", "lldap_admin")
@@ -380,7 +384,7 @@ def test_a_preview_of_exact_members_names_a_member_that_was_added_a_moment_ago()
 # --- cost and limits -------------------------------------------------------------------------
 
 
-def test_taking_one_of_three_groups_away_costs_three_passes(monkeypatch):
+def test_removing_group_from_spec_groups_reconciles_user_membership_and_group_once(monkeypatch):
     passes, reconcile = Counter(), Dispatcher.reconcile
 
     def counted(self, kind, key):
@@ -400,7 +404,7 @@ def test_taking_one_of_three_groups_away_costs_three_passes(monkeypatch):
     assert passes == {"LldapUser": 1, "LldapMembership": 1, "LldapGroup": 1}
 
 
-def test_the_number_of_members_costs_one_status_write_for_many_who_join():
+def test_group_member_count_is_written_once_when_many_users_join():
     bed = Bed()
     bed.group("staff")
     bed.settle()
@@ -416,7 +420,7 @@ def test_the_number_of_members_costs_one_status_write_for_many_who_join():
     assert bed.get("LldapGroup", "staff")["status"]["memberCount"] == 7
 
 
-def test_memory_follows_the_accounts_that_exist_and_not_their_namespaces():
+def test_per_account_memory_is_bounded_by_existing_objects_and_accounts():
     bed, names = Bed(), [f"n{number}" for number in range(6)]
     bed.group("staff", allowedNamespaces=["*"])
     bed.group("vpn", allowedNamespaces=["*"])
@@ -427,7 +431,8 @@ def test_memory_follows_the_accounts_that_exist_and_not_their_namespaces():
             bed.user(name, name, groups=groups, deletionPolicy="Retain")
         bed.run(3)
     members = bed.operator.reconcilers.user.members
-    assert len(members.confirmation._known) == len(names) + 5  # That is one for each object.
+    # One item is kept for each of the six LldapUsers and five LldapGroups.
+    assert len(members.confirmation._known) == len(names) + 5
     for name in names:
         bed.delete("LldapUser", name, name)
         bed.settle()
@@ -436,7 +441,7 @@ def test_memory_follows_the_accounts_that_exist_and_not_their_namespaces():
     assert members.records._last_seen == {}
 
 
-def test_a_record_that_the_database_cannot_store_is_explained(monkeypatch):
+def test_user_reports_too_many_groups_when_grant_record_exceeds_database_limit(monkeypatch):
     monkeypatch.setattr("controller.reconcilers.membership.writer.MARIADB_ATTRIBUTE_BYTES", 100)
     bed = Bed()
     bed.group("staff")

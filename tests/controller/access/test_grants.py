@@ -1,4 +1,4 @@
-"""The format of the record of grants, which older releases must still be able to read."""
+"""Tests the format of the record of grants, which older releases must still be able to read."""
 
 from dataclasses import replace
 
@@ -17,7 +17,7 @@ def record(*reasons, revision=0):
     return GrantRecord({7: reasons}, revision=revision)
 
 
-def test_a_record_reads_as_it_was_written_and_keeps_values_that_it_does_not_know():
+def test_grant_record_round_trips_and_keeps_unknown_values():
     odd = replace(BY_M, name='a "b"\nrevision 9', author=Author("there", "other"))
     written = record(BY_NAME, THEIRS, odd, replace(BY_TEAM, author=None), revision=3)
     values = format_record(written, ["from a later release", "revision 2"])
@@ -25,7 +25,7 @@ def test_a_record_reads_as_it_was_written_and_keeps_values_that_it_does_not_know
     assert values[-2:] == ("revision 3", "from a later release")
 
 
-def test_an_older_release_reads_the_reason_that_it_would_have_recorded():
+def test_parse_grants_of_older_release_reads_highest_priority_grant():
     reasons = [BY_M, BY_NAME, RETAINED, BY_TEAM]
     while reasons:
         assert parse_grants(format_record(record(*reasons))) == {
@@ -34,11 +34,11 @@ def test_an_older_release_reads_the_reason_that_it_would_have_recorded():
         del reasons[0]
 
 
-def test_a_value_of_an_older_release_has_no_author():
+def test_parse_record_gives_no_author_to_grant_of_older_release():
     assert parse_record(('groups 7 devs-uuid given local home - - "devs"',)) == record(OLD)
 
 
-def test_the_revision_grows_only_when_the_reason_of_a_membership_goes():
+def test_next_revision_increases_only_when_membership_grant_is_removed():
     before = record(BY_M, BY_NAME, revision=4)
     assert next_revision(before, record(BY_M, BY_TEAM, revision=4)) == 4
     assert next_revision(before, record(BY_NAME, revision=4)) == 5

@@ -1,4 +1,7 @@
-"""What follows from an account's record and groups. The test bed only fills the caches."""
+"""Tests the access plan that is computed from an account's groups and record of grants.
+
+The operator runs in these tests only to fill the caches that the plan reads.
+"""
 
 from dataclasses import replace
 
@@ -11,7 +14,7 @@ from controller.api.names import GRANTS_ATTRIBUTE
 
 
 def plan_with(bed, name, **recorded):
-    """Plan for alice, as if this was all that her record says."""
+    """Return alice's access plan as if her only recorded grant were for the group `name`."""
     bed.settle()
     view = bed.operator.reconcilers.cache_view()
     user, group = view.mirror.user("alice"), view.mirror.group_by_name(name)
@@ -23,7 +26,8 @@ def plan_with(bed, name, **recorded):
 NAMED = {"source": Source.GROUPS, "namespace": "team-a"}
 
 # fmt: off
-# alice is not in the group: whether a revocation is due, and whether the entry stays until then.
+# In each case alice has a recorded grant for a group that she is no longer in. The expected pair
+# says whether the plan still revokes the group, and whether the grant stays recorded until then.
 LEFT_OVER = {
     "a logout that is due is made up for":
         ("lldap_admin", {"source": Source.SESSION, "by": LOGOUT_DUE}, (True, True)),
@@ -38,7 +42,9 @@ LEFT_OVER = {
 
 
 @pytest.mark.parametrize(("name", "recorded", "expected"), LEFT_OVER.values(), ids=list(LEFT_OVER))
-def test_the_record_of_a_group_that_the_account_has_left(bed, directory, name, recorded, expected):
+def test_plan_keeps_grant_of_removed_admin_until_revocation_has_run(
+    bed, directory, name, recorded, expected
+):
     directory.make_group("lldap_admin ")
     bed.user("alice")
     plan = plan_with(bed, name, **recorded)
@@ -55,7 +61,9 @@ def test_the_record_of_a_group_that_the_account_has_left(bed, directory, name, r
         ("included", None, ""),
     ],
 )
-def test_what_a_namespace_gains_by_adopting(bed, directory, named, added_in_lldap, gained):
+def test_privilege_gained_reports_adopted_account_in_group_closed_to_namespace(
+    bed, directory, named, added_in_lldap, gained
+):
     bed.settle()
     allowed = {"allowedNamespaces": ["team-a"]}
     bed.merge("LldapGroup", "default--lldap-admin", {"spec": allowed}, "lldap-system")

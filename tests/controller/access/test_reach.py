@@ -1,11 +1,11 @@
-"""Included groups that have nothing to do with an account are not looked at."""
+"""Tests that planning an account's groups skips included groups unrelated to the account."""
 
 from controller.access import gather
 from tests.support.manifestfiles import group, membership, user
 from tests.support.planning import apply, lines
 
 
-def test_only_the_included_groups_of_the_account_are_looked_at(bed, monkeypatch):
+def test_access_facts_are_gathered_only_for_groups_related_to_account(bed, monkeypatch):
     teams = [f"team{number}" for number in range(10)]
     groups = [
         *map(group, teams),

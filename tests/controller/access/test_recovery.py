@@ -1,4 +1,4 @@
-"""Which record of grants counts when lldap, memory and the status disagree."""
+"""Tests which record of grants is used when lldap, the operator's memory and the status differ."""
 
 from dataclasses import replace
 
@@ -23,7 +23,7 @@ def new_process(key=b"key"):
 
 
 @pytest.mark.parametrize(("revision", "reason"), [(1, replace(BY_M, owner_uid=ENDED)), (2, BY_M)])
-def test_memory_alone_shows_an_older_database(revision, reason):
+def test_membership_grant_is_ended_when_stored_revision_is_older_than_remembered(revision, reason):
     records = new_process()
     records.remember(alice(revision=2))
     found = records.read(alice(BY_M, revision=revision), None)
@@ -40,14 +40,16 @@ def test_memory_alone_shows_an_older_database(revision, reason):
     ],
     ids=["a name", "a wrong signature", "a local membership", "a shared membership"],
 )
-def test_what_the_status_brings_back_of_a_removed_record(reason, key, recovered):
+def test_lost_grants_are_recovered_from_signed_status_except_for_local_memberships(
+    reason, key, recovered
+):
     owner = obj("alice")
     new_process().copy_to_status(alice(reason), owner)
     stored = Resource({"metadata": {"uid": owner.uid}, "status": owner.status})
     assert list(new_process(key).read(alice(), stored).all_grants()) == recovered
 
 
-def test_a_new_process_finds_who_has_a_reason_for_a_group(bed):
+def test_holders_finds_accounts_with_grant_for_group_after_restart(bed):
     bed.group("devs")
     bed.user("alice", groups=["devs"])
     bed.settle()

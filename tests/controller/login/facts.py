@@ -1,4 +1,4 @@
-"""Builds the facts about alice's login from a few words."""
+"""Provides a builder of `LoginFacts` for the account alice."""
 
 from controller.api import MARK_ATTRIBUTE, PasswordPolicy
 from controller.api.names import PASSWORD_ATTRIBUTE
@@ -6,7 +6,8 @@ from controller.login.facts import LoginFacts
 from controller.login.status import PasswordStatus
 from lldap import User
 
-# alice's account was created at CREATED. The operator set a password at SET, and she did at LATER.
+# alice's account was created at CREATED. The operator set a password at SET, and alice chose her
+# own password at LATER.
 CREATED, SET, LATER = (f"2030-01-01T00:00:0{second}.5+00:00" for second in range(3))
 NOW = 1000
 VERSION = {"uid": "secret", "resourceVersion": "1"}
@@ -14,7 +15,11 @@ PROVED = {"hash": "digest", "secret": VERSION, "date": SET}
 
 
 def facts(policy, record, date, *, status=None, owner_attr=None, created=CREATED, **others):
-    """`record` is the text in lldap. `date` is that of the password, or None before lldap 0.6.3."""
+    """Build the `LoginFacts` for alice.
+
+    `record` is the text of the password record in lldap. `date` is the time of the last password
+    change, or None for an lldap before 0.6.3, which does not report that time.
+    """
     attributes = {PASSWORD_ATTRIBUTE: (record,)} if record else {}
     attributes |= {MARK_ATTRIBUTE: (owner_attr,)} if owner_attr else {}
     attributes |= {"password_modified_date": (date,)} if date else {}

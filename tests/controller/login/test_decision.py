@@ -1,4 +1,4 @@
-"""The rules for passwords and lock-outs: facts in, decision out."""
+"""Tests the decisions to set a password, amend the password record or lock an account out."""
 
 import pytest
 
@@ -28,7 +28,8 @@ from tests.controller.login.facts import CREATED, LATER, NOW, PROVED, SET, facts
 
 ONCE, INITIAL = "GenerateOnce", "InitialOnly"
 DUE, FIRST, REVOKED = "due by=me key=A", f"first date={SET} key=A", f"revoked date={SET} key=A"
-ONE, TWO = "6b86b273ff34", "d4735e3a265e"  # Records store the values "1" and "2" so.
+# These are the digests that the password record stores for the reset annotation values "1" and "2".
+ONE, TWO = "6b86b273ff34", "d4735e3a265e"
 RESET = SetFirst(begins_reset=True)
 SECRET = {"has_generated_secret": True, "status": PROVED}
 LOCKED = {"has_disabled_address": True, "has_declared_address": False}
@@ -110,7 +111,8 @@ PASSWORDS = {
         (facts(INITIAL, f"{FIRST} invalid={SET}", LATER, server_key="B"), FollowKey()),
 }
 
-# These change only the record: the facts, the new record, and the Warnings.
+# In these cases only the password record changes. Each row has the facts, the expected new record,
+# and the reasons of the expected Warning events.
 AMENDMENTS = {
     "Ignore withdraws a first password":
         (facts("Ignore", DUE, CREATED), "none by=me key=A", []),
@@ -223,45 +225,47 @@ LOCKS = {
 
 
 @pytest.mark.parametrize(("given", "expected"), PASSWORDS.values(), ids=list(PASSWORDS))
-def test_what_happens_to_the_password(given, expected):
+def test_plan_password_chooses_action_from_policy_record_and_password_date(given, expected):
     assert plan_password(given).actions == ([expected] if expected else [])
 
 
 @pytest.mark.parametrize(("given", "record", "warnings"), AMENDMENTS.values(), ids=list(AMENDMENTS))
-def test_what_happens_to_the_record(given, record, warnings):
+def test_plan_password_amends_password_record_once_with_expected_warnings(given, record, warnings):
     action = plan_password(given).actions[0]
     assert (str(action.record), [each.reason for each in action.warnings]) == (record, warnings)
     assert decide_amendment(given.with_record(action.record)) is None
 
 
 @pytest.mark.parametrize(("given", "expected"), LOCKS.values(), ids=list(LOCKS))
-def test_what_happens_to_the_lock_out(given, expected):
+def test_decide_lock_locks_out_disabled_account_and_unlocks_enabled_account(given, expected):
     assert decide_lock(given) == expected
 
 
 @pytest.mark.parametrize("stage", [Stage.FIRST, Stage.OWN, Stage.UNKNOWN])
-def test_no_first_password_is_sent_over_one_that_may_be_in_use(stage):
+def test_advance_refuses_first_password_when_existing_password_may_be_in_use(stage):
     with pytest.raises(ValueError, match="cannot follow"):
         advance(PasswordRecord(stage), Transition.SEND_FIRST)
 
 
-def test_a_reset_that_lldap_has_taken_is_not_withdrawn():
+def test_password_reset_is_not_withdrawn_once_lldap_has_stored_new_password():
     given = facts(ONCE, f"setting date={SET} was=reset resets={ONE} result=begun key=A", LATER)
     assert decide_amendment(given).record.stage is Stage.SETTING
 
 
 @pytest.mark.parametrize(("policy", "is_void"), [(ONCE, True), ("Generate", False)])
-def test_a_first_password_never_comes_back_with_the_account(policy, is_void):
+def test_enabling_account_voids_generated_password_for_generate_once_but_not_generate(
+    policy, is_void
+):
     enable = Enable(Transition.ENABLE_AS_FOUND)
     assert voids_generated_password(facts(policy, REVOKED, LATER), enable) is is_void
 
 
-def test_without_dates_the_object_that_enables_sets_the_first_password():
+def test_first_password_is_due_after_enabling_account_on_lldap_without_password_dates():
     given = facts(ONCE, "revoked by=another dates=no", None, **LOCKED)
     assert after_enabling(given, Enable(Transition.ENABLE_FOR_FIRST)).is_first_password_due
 
 
-def test_an_account_in_the_recycle_bin_is_locked_out():
+def test_decide_lock_locks_out_account_in_recycle_bin():
     assert decide_lock(LoginFacts.without_object(facts(ONCE, FIRST, SET).user)) == LockOut()
 
 
@@ -272,5 +276,5 @@ def test_an_account_in_the_recycle_bin_is_locked_out():
         (INITIAL, "set the first password from the Secret"),
     ],
 )
-def test_a_dry_run_says_where_the_first_password_comes_from(policy, words):
+def test_dry_run_description_names_source_of_first_password(policy, words):
     assert describe(facts(policy, DUE, CREATED), SetFirst()) == words

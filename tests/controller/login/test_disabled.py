@@ -1,4 +1,4 @@
-"""When an earlier object's spec.disabled holds, and whom the record names for it."""
+"""Tests when a user counts as disabled, and which LldapUser is recorded as the cause."""
 
 from dataclasses import replace
 from datetime import UTC, datetime
@@ -29,7 +29,9 @@ def alice(spec, status=None):
         ({"disabled": True}, "", False, ("", "")),
     ],
 )
-def test_the_cause_of_a_lock_out(spec, word, is_guarded, expected):
+def test_lock_out_is_inherited_from_earlier_object_unless_spec_sets_disabled(
+    spec, word, is_guarded, expected
+):
     account = facts("Ignore", f"revoked {word}".strip(), SET).user
     account, user = replace(account, email=disabled_address("alice")), alice(spec)
     inherited = inherited_lock_out(user, account)
@@ -48,7 +50,9 @@ def test_the_cause_of_a_lock_out(spec, word, is_guarded, expected):
         ({"expiresAt": "2030-01-02"}, {}, None, False, True),
     ],
 )
-def test_the_queue_and_the_index_miss_no_disabled_user(spec, status, reason, is_queued, is_indexed):
+def test_may_be_disabled_is_true_for_every_disabled_or_expired_user(
+    spec, status, reason, is_queued, is_indexed
+):
     user, now = alice(spec, status), datetime(2030, 1, 1, tzinfo=UTC)
     assert disabled_reason(user, now) == reason
     assert (may_be_disabled(user, now), may_be_disabled(user)) == (is_queued, is_indexed)
@@ -57,6 +61,6 @@ def test_the_queue_and_the_index_miss_no_disabled_user(spec, status, reason, is_
 @pytest.mark.parametrize(
     ("record", "expected"), [(f"revoked date={SET}", True), (None, True), ("revoking", False)]
 )
-def test_when_a_report_takes_a_replaced_address_for_a_lock_out(record, expected):
+def test_replaced_email_counts_as_locked_out_unless_lock_out_is_in_progress(record, expected):
     account = replace(facts("Ignore", record, SET).user, email=disabled_address("alice"))
     assert seems_locked_out(account) is expected

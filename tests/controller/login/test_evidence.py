@@ -1,4 +1,4 @@
-"""What the record, lldap's dates and the status say of a password, when they disagree too."""
+"""Tests how a password's state is derived from the password record, lldap's dates and status."""
 
 import pytest
 
@@ -83,7 +83,8 @@ BEFORE_THE_LOCK_OUT = {
     "an adopted one": (facts(INITIAL, None, None, owner_attr=ADOPTED), ""),
 }
 
-# The Secret's password does not work: the new stage, and whether to warn.
+# In these cases a login with the Secret's password has failed. The expected pair is the new stage
+# of the password record (None if the record stays), and whether to emit a warning.
 FAILED_PROOFS = {
     "without dates, the person has chosen a password":
         (facts(ONCE, "first secret=1 dates=no", None, status=PROVED), (Stage.OWN, False)),
@@ -123,42 +124,42 @@ NOTES = {
 
 
 @table(STAGES)
-def test_the_stage(given, expected):
+def test_password_stage_is_derived_from_record_password_date_and_status(given, expected):
     assert given.stage is expected
 
 
 @table(IMPLIED)
-def test_the_record_for_an_account_without_one(given, expected):
+def test_missing_password_record_is_inferred_from_status_and_owner_attribute(given, expected):
     assert str(given.implied_record) == expected
 
 
 @table(SET_SINCE_THE_LOCK_OUT)
-def test_what_somebody_has_set_on_a_disabled_account(given, expected):
+def test_what_was_set_detects_password_or_email_set_after_lock_out(given, expected):
     assert what_was_set(given) == expected
 
 
 @table(BEFORE_THE_LOCK_OUT)
-def test_a_lock_out_remembers_an_account_without_a_password(given, expected):
+def test_lock_out_record_remembers_that_account_had_no_password(given, expected):
     assert revoking_record(given).was == expected
 
 
 @table(STATES)
-def test_the_state_in_the_status(given, expected):
+def test_password_state_is_not_set_only_when_account_provably_has_no_password(given, expected):
     assert password_state(given) == expected
 
 
 @table(LAST_RESETS)
-def test_the_last_reset_in_the_status(given, expected):
+def test_status_keeps_last_reset_until_manage_policy_or_lock_out_replaces_password(given, expected):
     assert derive_status(given).done_reset == expected
 
 
 @table(NOTES)
-def test_the_first_sentence_of_the_note_in_ready(given, expected):
+def test_ready_note_says_that_adopted_account_keeps_old_password(given, expected):
     assert judge_password(given).note.partition(".")[0] == expected
 
 
 @table(FAILED_PROOFS)
-def test_what_a_failed_proof_shows(given, expected):
+def test_failed_password_verification_changes_stage_or_warns_depending_on_evidence(given, expected):
     found = decide_failed_verification(given, "digest")
     assert (found.record and found.record.stage, found.warns) == expected
 
@@ -170,7 +171,7 @@ def test_what_a_failed_proof_shows(given, expected):
         (Transition.ENABLE_FOR_FIRST, ("", "", "")),
     ],
 )
-def test_the_cause_of_a_lock_out_ends_with_it(transition, kept):
+def test_password_record_keeps_disabled_by_during_lock_out_and_clears_on_enabling(transition, kept):
     before = PasswordRecord(Stage.REVOKING, disabled_by="uid", sessions="open", secret="1")
     after = advance(before, transition)
     assert (after.disabled_by, after.sessions, after.secret) == kept

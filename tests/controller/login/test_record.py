@@ -1,4 +1,4 @@
-"""The password record of today and that of release 0.3.0 are read by both."""
+"""Tests parsing of the password record, and its compatibility with release 0.3.0."""
 
 import importlib
 
@@ -23,12 +23,12 @@ def annotate(bed, value):
     bed.annotate("LldapUser", "alice", RESET_PASSWORD_ANNOTATION, value)
 
 
-def test_words_that_are_not_understood_are_skipped():
+def test_password_record_parser_skips_unknown_keys_and_invalid_values():
     assert read("due since=soon result=later colour=blue") == PasswordRecord(Stage.DUE)
 
 
 @pytest.mark.slow
-def test_each_release_reads_all_that_the_older_one_knows(running):
+def test_current_release_and_0_3_0_read_each_others_password_records(running):
     older = {"by": "me", "date": SET, "was": "due", "resets": ("a", "b")}
     newer = {"result": ResetResult.DONE, "key": "A", "invalid": SET, "since": 7, "is_undated": True}
     with running("0.3.0", Bed()):
@@ -41,7 +41,7 @@ def test_each_release_reads_all_that_the_older_one_knows(running):
 
 
 @pytest.mark.slow
-def test_no_value_of_the_annotation_resets_again_across_an_upgrade_and_a_rollback(running):
+def test_reset_annotation_does_not_reset_password_again_after_upgrade_or_rollback(running):
     bed = Bed()
     with running("0.3.0", bed) as old:
         with_password(bed, policy="GenerateOnce", annotations={RESET_PASSWORD_ANNOTATION: "0"})
@@ -76,5 +76,5 @@ def test_no_value_of_the_annotation_resets_again_across_an_upgrade_and_a_rollbac
         ("what a person wrote", "00.123", False),
     ],
 )
-def test_a_date_that_postgresql_has_rounded_is_the_same(noted, shown, is_same):
+def test_is_same_date_tolerates_rounding_by_postgresql(noted, shown, is_same):
     assert is_same_date(*(f"2030-01-01T00:00:{each}+00:00" for each in (noted, shown))) == is_same

@@ -1,4 +1,4 @@
-"""A user learns at once that a group of another namespace is there but closed to it."""
+"""Tests the advice on an LldapUser that names a group which does not allow its namespace."""
 
 import pytest
 
@@ -13,7 +13,7 @@ def groups_message(bed):
 
 
 @pytest.mark.parametrize("is_restored", [True, False], ids=["restored", "created"])
-def test_user_advises_allowed_namespaces_as_soon_as_the_group_is_there(is_restored):
+def test_user_advises_allowed_namespaces_once_group_of_other_namespace_exists(is_restored):
     bed = Bed(deletion_delay_seconds=10, recycle_bin_seconds=3000)
     bed.user("app", "team-b", groups=["shared"])
     if is_restored:

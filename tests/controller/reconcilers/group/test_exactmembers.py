@@ -1,4 +1,4 @@
-"""spec.exactMembers of an LldapGroup: who is in it without an LldapMembership leaves."""
+"""Tests spec.exactMembers of an LldapGroup, which removes members that no object declares."""
 
 import pytest
 
@@ -21,7 +21,7 @@ def bed(installed_bed):
 
 
 def strangers(bed, *users, group="devs", namespace="team-a", name="devs"):
-    """The group, with users in it that somebody put there in lldap."""
+    """Create the users directly in lldap as members of the group, and wait for a resync."""
     directory = Directory(bed)
     for user in users:
         directory.make_user(user, group)
@@ -41,14 +41,14 @@ def exact(bed, value=True, name="devs", namespace="team-a"):
 
 
 def leaves(bed, directory, user, group="devs"):
-    """Work until the user has left, a minute later."""
+    """Assert that the user is still in the group, and is removed once a minute has passed."""
     bed.settle()
     assert user in directory.members(group)
     bed.clock.advance(MINUTE)
     bed.until(lambda: user not in directory.members(group))
 
 
-def test_who_has_no_membership_leaves_after_a_minute_and_is_named(bed):
+def test_exact_members_reports_undeclared_member_and_removes_after_one_minute(bed):
     bed.group("devs")
     bed.membership("alice", "devs")
     bed.user("alice")
@@ -66,12 +66,13 @@ def test_who_has_no_membership_leaves_after_a_minute_and_is_named(bed):
     assert "mallory" not in bed.message("LldapGroup", "devs")
 
 
-def test_nobody_is_an_admin_quietly_but_the_operator(bed):
+def test_exact_members_on_lldap_admin_keeps_only_operator_and_declared_admins(bed):
     admins = "default--lldap-admin"
     bed.user("carol", VIRTUAL)
     bed.membership("carol", "lldap_admin", VIRTUAL)
     becomes(bed, "LldapMembership", "carol-lldap-admin", namespace=VIRTUAL)
-    bed.membership("mallory", "lldap_admin")  # in a namespace that makes no admins
+    # This LldapMembership is in team-a, which may not add users to lldap_admin.
+    bed.membership("mallory", "lldap_admin")
     exact(bed, name=admins, namespace=VIRTUAL)
     directory = strangers(bed, "mallory", group="lldap_admin", namespace=VIRTUAL, name=admins)
     leaves(bed, directory, "mallory", "lldap_admin")
@@ -79,7 +80,7 @@ def test_nobody_is_an_admin_quietly_but_the_operator(bed):
     assert bed.get("LldapGroup", admins, VIRTUAL)["spec"]["exactMembers"] is True
 
 
-def test_memberships_that_come_later_or_have_the_old_name_count(bed):
+def test_exact_members_keeps_members_declared_later_or_under_former_group_name(bed):
     bed.group("devs", exactMembers=True)
     becomes(bed, "LldapGroup", "devs")
     directory = strangers(bed, "alice", "bob", "carol")
@@ -97,7 +98,7 @@ def test_memberships_that_come_later_or_have_the_old_name_count(bed):
     assert directory.members("engineers") == {"alice", "bob"}
 
 
-def test_without_an_answer_about_the_memberships_everybody_stays(bed):
+def test_exact_members_removes_no_member_while_listing_memberships_fails(bed):
     bed.group("devs", exactMembers=True)
     becomes(bed, "LldapGroup", "devs")
     directory = strangers(bed, "mallory")
@@ -117,7 +118,7 @@ def test_without_an_answer_about_the_memberships_everybody_stays(bed):
     bed.until(lambda: directory.members("devs") == set())
 
 
-def test_admins_of_another_instance_or_cluster_of_the_same_lldap_stay():
+def test_exact_members_keeps_admins_of_other_instance_or_cluster():
     bed = Bed()
     other = SecondOperatorBed(bed, "other", instance="other", virtual_group_namespace="team-b")
     bed.user("carol", "team-b", labels={INSTANCE_LABEL: "other"})
@@ -136,7 +137,7 @@ def test_admins_of_another_instance_or_cluster_of_the_same_lldap_stay():
     assert bed.mutations().count("removeUserFromGroup") == 1
 
 
-def test_admins_of_a_namespace_that_is_not_watched_stay():
+def test_exact_members_keeps_admins_of_unwatched_namespace():
     bed = Bed(namespaces=frozenset({VIRTUAL, "team-a"}))
     far = owner_attr("uid-9", "far", namespace="team-b", instance="other")
     Directory(bed).make_user("far", "lldap_admin", owner_attr=far)
@@ -148,7 +149,7 @@ def test_admins_of_a_namespace_that_is_not_watched_stay():
     assert Directory(bed).members("lldap_admin") == {"admin", "far"}
 
 
-def test_nobody_leaves_a_group_that_has_another_owner_by_now():
+def test_exact_members_removes_no_member_after_other_cluster_takes_over_group():
     bed = Bed()
     bed.group("devs", exactMembers=True)
     becomes(bed, "LldapGroup", "devs")
@@ -161,7 +162,10 @@ def test_nobody_leaves_a_group_that_has_another_owner_by_now():
 
 @pytest.fixture
 def soon_out():
-    """Alice is in devs without an LldapMembership, and was named."""
+    """Return a test bed in which exactMembers is about to remove alice from devs.
+
+    alice was added directly in lldap, and the status of the LldapGroup already names her.
+    """
     bed = Bed()
     bed.user("alice")
     bed.group("devs", exactMembers=True)
@@ -172,13 +176,13 @@ def soon_out():
     return bed
 
 
-def test_a_dry_run_says_who_would_be_taken_out(soon_out):
+def test_dry_run_names_member_that_exact_members_would_remove(soon_out):
     soon_out.annotate("LldapGroup", "devs", "dry-run")
     soon_out.settle()
     assert "would do: take alice out" in soon_out.message("LldapGroup", "devs")
 
 
-def test_who_asks_for_the_group_before_the_operator_can_know_stays(soon_out):
+def test_exact_members_keeps_user_whose_spec_groups_changes_just_before_removal(soon_out):
     def ask(call):
         if call.method == "GET" and call.path.endswith("/team-a/lldapmemberships"):
             soon_out.user("alice", groups=["devs"])
@@ -189,7 +193,7 @@ def test_who_asks_for_the_group_before_the_operator_can_know_stays(soon_out):
     assert "removeUserFromGroup" not in soon_out.mutations()
 
 
-def test_who_gets_a_membership_while_the_operator_waits_for_locks_stays(soon_out, monkeypatch):
+def test_exact_members_keeps_user_whose_membership_appears_during_lock_wait(soon_out, monkeypatch):
     def appear():
         soon_out.membership("alice", "devs")
         for informer in soon_out.operator.all_informers:
@@ -201,14 +205,14 @@ def test_who_gets_a_membership_while_the_operator_waits_for_locks_stays(soon_out
     assert "removeUserFromGroup" not in soon_out.mutations()
 
 
-def test_who_leaves_by_another_hand_was_not_taken_out(soon_out, monkeypatch):
+def test_exact_members_skips_removal_and_event_when_member_has_already_left(soon_out, monkeypatch):
     while_waiting(monkeypatch, soon_out, lambda: Directory(soon_out).remove("alice", "devs"))
     soon_out.run(MINUTE, step=10)
     assert "removeUserFromGroup" not in soon_out.mutations()
     assert "TakenOut" not in soon_out.events.reasons()
 
 
-def test_who_left_while_all_of_lldap_was_read_comes_back_with_a_membership(soon_out):
+def test_membership_adds_user_back_after_removal_raced_with_full_lldap_read(soon_out):
     bed, directory = soon_out, Directory(soon_out)
     live = bed.operator.directory
     read, remove = live.client.read_directory, live.client.remove_user_from_group
@@ -230,7 +234,7 @@ def test_who_left_while_all_of_lldap_was_read_comes_back_with_a_membership(soon_
     assert directory.members("devs") == {"alice"}
 
 
-def test_new_memberships_of_an_instance_that_does_not_exist_spare_nobody(soon_out):
+def test_exact_members_removes_user_despite_memberships_of_nonexistent_instance(soon_out):
     spec = {"userName": "alice", "groupName": "devs"}
     for number in range(3):
         labels = {INSTANCE_LABEL: "nobody"}
@@ -239,12 +243,12 @@ def test_new_memberships_of_an_instance_that_does_not_exist_spare_nobody(soon_ou
     assert Directory(soon_out).members("devs") == set()
 
 
-def test_a_failure_of_the_group_itself_spares_nobody(soon_out):
+def test_exact_members_removes_member_even_when_group_attribute_lacks_schema(soon_out):
     soon_out.group("devs", exactMembers=True, attributes=[{"name": "no-schema", "value": ["x"]}])
     leaves(soon_out, Directory(soon_out), "alice")
 
 
-def test_a_new_admin_is_noticed_within_a_minute():
+def test_exact_members_reports_admin_added_in_lldap_within_one_minute():
     bed = Bed()
     bed.settle()
     exact(bed, name="default--lldap-admin", namespace=VIRTUAL)

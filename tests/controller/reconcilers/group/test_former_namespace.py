@@ -1,4 +1,4 @@
-"""The operator starts with another LLDAP_VIRTUAL_GROUP_NAMESPACE, as after a slip with Helm."""
+"""Tests a restart with a changed LLDAP_VIRTUAL_GROUP_NAMESPACE, as after a mistake in Helm."""
 
 import pytest
 
@@ -24,7 +24,7 @@ def bed():
     return bed
 
 
-def test_nobody_loses_a_group_and_the_former_object_names_the_setting(bed):
+def test_changing_virtual_group_namespace_keeps_members_and_names_setting_in_status(bed):
     assert groups_of(bed, "app") == {READERS}
     assert groups_of(bed, "ann") == {"lldap_admin", "wheel", "club", "all"}
     assert "LLDAP_VIRTUAL_GROUP_NAMESPACE became lldap-system" in bed.message(GROUP, OBJECT)
@@ -35,7 +35,7 @@ def test_nobody_loses_a_group_and_the_former_object_names_the_setting(bed):
 
 
 @pytest.mark.parametrize("namespace", ["people", "lldap-system", None])
-def test_either_object_can_still_revoke(bed, namespace):
+def test_built_in_group_object_in_former_or_current_namespace_can_revoke_access(bed, namespace):
     if namespace:
         bed.merge(GROUP, OBJECT, {"spec": {"allowedNamespaces": ["apps"]}}, namespace)
     else:
@@ -44,7 +44,7 @@ def test_either_object_can_still_revoke(bed, namespace):
     assert groups_of(bed, "app") == set()
 
 
-def test_under_the_guard_only_a_list_revokes_and_a_deleted_object_admits_nobody(bed):
+def test_deleting_built_in_group_object_under_deletion_guard_keeps_but_adds_no_members(bed):
     restart(bed)
     bed.delete(GROUP, OBJECT)
     wait(bed)
@@ -56,7 +56,7 @@ def test_under_the_guard_only_a_list_revokes_and_a_deleted_object_admits_nobody(
     assert Directory(bed).members(READERS) == set()
 
 
-def test_a_copy_of_the_former_object_keeps_nobody_in_the_group(bed):
+def test_copy_of_former_built_in_group_object_does_not_keep_members_in_group(bed):
     former = bed.get(GROUP, OBJECT)
     metadata = {name: former["metadata"][name] for name in ("name", "annotations")}
     bed.admin.post(bed.path(GROUP, "auth"), former | {"metadata": metadata, "status": {}})

@@ -1,4 +1,4 @@
-"""Groups: made, kept and taken away; their attributes; answers that are lost."""
+"""Tests how groups are created, updated and deleted, including when lldap's responses are lost."""
 
 from controller.api import DRY_RUN_ANNOTATION
 from sandbox.lldap.faults import answer, lose_answer, on, postpone
@@ -30,7 +30,7 @@ def bed_with_schemas(*names):
 # --- creation --------------------------------------------------------------------------------
 
 
-def test_a_group_is_created_with_mark_and_attributes_in_one_call():
+def test_group_is_created_with_owner_attribute_and_attributes_in_one_call():
     bed = bed_with_schemas("department", "floor")
     bed.group("Team", attributes=attributes(department=["42"], floor=["1"]))
     bed.settle()
@@ -48,8 +48,9 @@ def test_a_group_is_created_with_mark_and_attributes_in_one_call():
 # --- attributes ------------------------------------------------------------------------------
 
 
-def test_a_dropped_attribute_is_removed_and_a_foreign_one_stays():
-    bed = bed_with_schemas("department", "floor", "foreign", "mail")  # which only users have
+def test_attribute_dropped_from_spec_is_removed_and_unmanaged_attribute_stays():
+    # lldap has a built-in attribute `mail` only for users, so a group schema may use that name.
+    bed = bed_with_schemas("department", "floor", "foreign", "mail")
     bed.group("Team", attributes=attributes(department=["42"], floor=["1"], mail=["a@b"]))
     bed.settle()
     set_group_attribute(bed, "Team", "foreign", "by hand")
@@ -58,7 +59,7 @@ def test_a_dropped_attribute_is_removed_and_a_foreign_one_stays():
     assert group_values(bed, "Team") == {"floor": ["1"], "foreign": ["by hand"]}
 
 
-def test_a_new_value_of_reconcile_at_reads_the_group_from_lldap_once():
+def test_new_reconcile_at_value_reads_group_from_lldap_once():
     bed = bed_with_schemas("department")
     bed.group("Team", attributes=attributes(department=["42"]))
     bed.settle()
@@ -69,13 +70,14 @@ def test_a_new_value_of_reconcile_at_reads_the_group_from_lldap_once():
     assert bed.get("LldapGroup", "team")["status"]["reconcileAt"] == "1"
     bed.clear_logs()
     bed.run(700)
-    assert "group" not in bed.operations()  # the drift resync reads all of them in one call
+    # The periodic resync reads all groups in one call, so this group is not queried separately.
+    assert "group" not in bed.operations()
 
 
-# --- answers that are lost -------------------------------------------------------------------
+# --- lost responses and races ----------------------------------------------------------------
 
 
-def test_a_creation_that_lands_after_its_name_was_edited_is_deleted_with_the_object():
+def test_deleting_object_also_deletes_group_created_late_under_former_name():
     held = []
     bed = Bed()
     bed.settle()
@@ -93,7 +95,7 @@ def test_a_creation_that_lands_after_its_name_was_edited_is_deleted_with_the_obj
     assert group_ids(bed) == {}
 
 
-def test_a_hand_made_group_that_was_faster_is_adopted():
+def test_group_created_in_lldap_just_before_operators_create_call_is_adopted():
     bed = Bed()
     bed.settle()
     directory = Directory(bed)
@@ -105,8 +107,8 @@ def test_a_hand_made_group_that_was_faster_is_adopted():
     assert list(group_ids(bed)) == ["Team"]
 
 
-def test_a_database_that_folds_names_in_its_own_way_is_a_conflict():
-    """MariaDB takes a trailing space for nothing; no group of an equal name is found."""
+def test_group_reports_conflict_when_database_rejects_name_as_duplicate():
+    """MariaDB ignores trailing spaces, so it rejects a name that the operator sees as unused."""
     bed = Bed()
     bed.settle()
     refused = database_error("1062 (23000): Duplicate entry 'team ' for key 'lowercase_name'")
@@ -117,7 +119,7 @@ def test_a_database_that_folds_names_in_its_own_way_is_a_conflict():
     assert bed.mutations().count("createGroupWithDetails") == 1
 
 
-def test_a_group_whose_creation_was_not_answered_is_ready_at_once():
+def test_group_is_ready_at_once_when_create_response_is_lost():
     bed = Bed()
     bed.settle()
     bed.lldap.hooks.append(on("createGroupWithDetails", lose_answer))
@@ -130,7 +132,7 @@ def test_a_group_whose_creation_was_not_answered_is_ready_at_once():
 # --- dry run ---------------------------------------------------------------------------------
 
 
-def test_a_dry_run_shows_the_rename_and_the_conflict_that_would_come():
+def test_dry_run_reports_group_rename_or_name_conflict_without_writing():
     bed = Bed()
     bed.group("Red")
     bed.group("Blue")
@@ -147,7 +149,7 @@ def test_a_dry_run_shows_the_rename_and_the_conflict_that_would_come():
 # --- deletion --------------------------------------------------------------------------------
 
 
-def test_a_renamed_group_is_deleted_under_whatever_name():
+def test_deleting_object_deletes_group_that_was_renamed_in_lldap():
     bed = Bed()
     bed.group("Team")
     bed.settle()
@@ -157,8 +159,8 @@ def test_a_renamed_group_is_deleted_under_whatever_name():
     assert group_ids(bed) == {}
 
 
-def test_a_name_that_differs_from_a_built_in_one_by_spaces_alone_is_refused():
-    """People cannot see them, and LDAP compares without them."""
+def test_group_name_is_refused_when_only_spaces_differ_from_built_in_name():
+    """Surrounding spaces are invisible to people, and LDAP ignores them when comparing names."""
     bed = Bed()
     for number, name in enumerate(("lldap_admin ", " LLDAP_admin")):
         group_named(bed, f"team{number}", name)
@@ -167,14 +169,15 @@ def test_a_name_that_differs_from_a_built_in_one_by_spaces_alone_is_refused():
     assert group_ids(bed) == {}
 
 
-def test_a_group_that_became_a_built_in_one_by_hand_stays():
+def test_group_renamed_to_built_in_name_in_lldap_survives_deletion_of_object():
     bed = Bed()
     bed.group("Team")
     bed.settle()
     directory = Directory(bed)
     directory.delete_group("lldap_password_manager")
     rename_by_hand(bed, "Team", "lldap_password_manager")
-    bed.run(700, step=50)  # with a resync
+    # Run long enough to include a resync.
+    bed.run(700, step=50)
     assert bed.ready("LldapGroup", "team") == ("False", "BuiltInConflict")
     bed.delete("LldapGroup", "team")
     bed.settle()

@@ -1,4 +1,4 @@
-"""The life of an LldapGroup, and the virtual groups."""
+"""Tests renaming an LldapGroup to a name that another namespace uses."""
 
 import pytest
 
@@ -15,7 +15,7 @@ def rename(bed, name, display_name):
     bed.apply("LldapGroup", name, {"displayName": display_name})
 
 
-def test_a_rename_onto_a_name_that_is_taken_is_a_conflict_until_it_is_free(bed):
+def test_group_rename_reports_conflict_until_new_name_is_free(bed):
     bed.group("devs")
     bed.group("ops", "team-b", deletionPolicy="Delete")
     becomes(bed, "LldapGroup", "devs")

@@ -1,4 +1,4 @@
-"""What was decided before a lock was had is decided again under it: lldap may have changed."""
+"""Tests that reconcilers check lldap again after waiting for a lock, as it may have changed."""
 
 from tests.support.bed import Bed
 from tests.support.directory import Directory
@@ -13,7 +13,7 @@ from tests.support.groups import (
 from tests.support.waiting import while_waiting
 
 
-def test_a_group_that_came_meanwhile_is_taken_under_its_own_locks(monkeypatch):
+def test_group_created_during_lock_wait_is_adopted_under_its_id_lock(monkeypatch):
     bed = Bed()
     bed.settle()
     directory = Directory(bed)
@@ -27,7 +27,7 @@ def test_a_group_that_came_meanwhile_is_taken_under_its_own_locks(monkeypatch):
     assert waits.locks[1] == (("group", str(number)), ("groupname", "team"))
 
 
-def test_a_name_that_was_taken_meanwhile_is_a_conflict(monkeypatch):
+def test_group_rename_reports_conflict_when_name_is_taken_during_lock_wait(monkeypatch):
     bed = Bed()
     bed.group("Red")
     bed.settle()
@@ -40,7 +40,7 @@ def test_a_name_that_was_taken_meanwhile_is_a_conflict(monkeypatch):
     assert bed.mutations() == []
 
 
-def test_a_rename_holds_the_group_and_both_names(monkeypatch):
+def test_group_rename_locks_group_id_and_both_names(monkeypatch):
     bed = Bed()
     bed.group("Red")
     bed.settle()
@@ -51,8 +51,8 @@ def test_a_rename_holds_the_group_and_both_names(monkeypatch):
     assert waits.locks == [(("group", number), ("groupname", "blue"), ("groupname", "red"))]
 
 
-def test_a_deletion_sees_a_group_that_came_to_it_meanwhile(monkeypatch):
-    """As when the holder's cleanup hands the group over while the heir is deleted too."""
+def test_deleted_object_hands_back_group_received_during_lock_wait(monkeypatch):
+    """This race occurs when a deleted LldapGroup hands its group to a successor being deleted."""
     bed = Bed()
     bed.group("Team")
     bed.settle()
@@ -70,10 +70,11 @@ def test_a_deletion_sees_a_group_that_came_to_it_meanwhile(monkeypatch):
     name = ("groupname", "team")
     assert waits.locks[:2] == [(name,), (("group", number), name)]
     assert not bed.exists("LldapGroup", "second")
-    assert directory.group_owner_attr("Team") == owner_attr  # handed back, not left to a dead mark
+    # The group belongs to the first LldapGroup again, instead of to the deleted second one.
+    assert directory.group_owner_attr("Team") == owner_attr
 
 
-def test_a_membership_follows_a_name_that_came_to_another_group_meanwhile(monkeypatch):
+def test_membership_joins_new_group_when_group_is_replaced_during_lock_wait(monkeypatch):
     bed = Bed()
     bed.user("alice")
     bed.group("Team")
@@ -93,7 +94,7 @@ def test_a_membership_follows_a_name_that_came_to_another_group_meanwhile(monkey
     assert edges(bed) == {("alice", "Team")}
 
 
-def test_a_membership_locks_the_account_and_then_the_group(monkeypatch):
+def test_membership_locks_account_before_group(monkeypatch):
     bed = Bed()
     bed.user("alice")
     bed.group("Team")

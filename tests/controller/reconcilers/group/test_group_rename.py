@@ -1,4 +1,4 @@
-"""A changed displayName renames the group in place; a name that is taken is a conflict."""
+"""Tests that changing displayName renames the group, or reports a conflict if the name is taken."""
 
 from sandbox.lldap.faults import answer, on
 from tests.support.accounts import attributes
@@ -19,7 +19,7 @@ from tests.support.groups import (
 
 
 def bed_with(*names):
-    """A bed with these groups, Ready, and nothing in the logs."""
+    """Return a test bed in which these groups are Ready and the call logs are empty."""
     bed = Bed()
     for name in names:
         bed.group(name)
@@ -28,7 +28,7 @@ def bed_with(*names):
     return bed
 
 
-def test_another_spelling_of_a_group_that_is_there_is_one_rename():
+def test_existing_group_is_adopted_and_renamed_when_name_differs_only_in_case():
     bed = Bed()
     Directory(bed).make_group("Engineering")
     number = group_ids(bed)["Engineering"]
@@ -38,19 +38,21 @@ def test_another_spelling_of_a_group_that_is_there_is_one_rename():
     bed.run(700)
     assert group_ids(bed) == {"engineering": number}
     assert "createGroupWithDetails" not in bed.mutations()
-    assert bed.mutations().count("updateGroup") == 2  # the mark, the spelling
+    # One update writes the owner attribute, and the other changes the case of the name.
+    assert bed.mutations().count("updateGroup") == 2
     assert bed.get("LldapMembership", "alice-engineering")["status"]["groupId"] == number
     assert edges(bed) == {("alice", "engineering")}
 
 
-def test_the_spelling_is_changed_though_an_older_object_wants_the_name():
+def test_group_changes_case_of_name_although_older_object_requests_that_name():
     bed = Bed()
     group_named(bed, "older", "Other")
     bed.settle()
     bed.clock.advance(60)
     bed.group("Team")
     bed.settle()
-    group_named(bed, "older", "team")  # older, but the other one has the name
+    # The older LldapGroup asks for the name that the younger LldapGroup already has in lldap.
+    group_named(bed, "older", "team")
     bed.settle()
     group_named(bed, "team", "TEAM")
     bed.settle()
@@ -59,7 +61,7 @@ def test_the_spelling_is_changed_though_an_older_object_wants_the_name():
     assert set(group_ids(bed)) == {"Other", "TEAM"}
 
 
-def test_a_name_that_is_renamed_by_hand_is_put_back():
+def test_group_renamed_in_lldap_is_renamed_back():
     bed = bed_with("Team")
     rename_by_hand(bed, "Team", "Somebody")
     bed.run(700)
@@ -71,7 +73,7 @@ def test_a_name_that_is_renamed_by_hand_is_put_back():
 # --- names that are taken --------------------------------------------------------------------
 
 
-def test_a_rename_onto_a_hand_made_groups_name_is_never_an_adoption():
+def test_rename_to_name_of_unmanaged_group_reports_conflict_instead_of_adopting():
     bed = bed_with("Red")
     Directory(bed).make_group("Blue")
     bed.run(700)
@@ -84,7 +86,7 @@ def test_a_rename_onto_a_hand_made_groups_name_is_never_an_adoption():
     assert bed.mutations() == []
 
 
-def test_two_objects_that_swap_their_names_both_keep_them():
+def test_two_groups_swapping_names_both_report_conflict_and_keep_old_names():
     bed = bed_with("Red", "Blue")
     ids = group_ids(bed)
     group_named(bed, "red", "Blue")
@@ -97,7 +99,7 @@ def test_two_objects_that_swap_their_names_both_keep_them():
     assert bed.mutations() == []
 
 
-def test_a_chain_of_renames_comes_to_its_end():
+def test_chain_of_renames_completes_when_each_group_takes_next_groups_name():
     bed = bed_with(*(f"c{number}" for number in range(6)))
     ids = group_ids(bed)
     for number in range(6):
@@ -108,7 +110,10 @@ def test_a_chain_of_renames_comes_to_its_end():
 
 
 def with_a_name_that_is_given_up(attempts):
-    """Second waits for the name that red gives up, which lldap is too busy for so many times."""
+    """Return a test bed in which the LldapGroup `second` waits for the name Red.
+
+    The current group Red is being renamed to Blue, but lldap fails the first `attempts` updates.
+    """
     bed = bed_with("Red")
     bed.clock.advance(60)
     group_named(bed, "second", "Red")
@@ -120,8 +125,9 @@ def with_a_name_that_is_given_up(attempts):
     return bed
 
 
-def test_who_waits_for_a_name_gets_it_soon_after_its_holder_was_renamed():
-    bed = with_a_name_that_is_given_up(3)  # later than second looks again
+def test_conflicting_group_is_created_soon_after_rename_frees_name():
+    # Three failures delay the rename until after `second` has checked the name again.
+    bed = with_a_name_that_is_given_up(3)
     bed.run(15)
     assert bed.ready("LldapGroup", "second") == VERIFIED
     assert set(group_ids(bed)) == {"Red", "Blue"}
@@ -130,7 +136,7 @@ def test_who_waits_for_a_name_gets_it_soon_after_its_holder_was_renamed():
 # --- crashes ---------------------------------------------------------------------------------
 
 
-def test_a_group_is_found_by_its_mark_after_a_crash_with_an_edited_spec():
+def test_group_is_found_by_owner_attribute_after_crash_and_spec_edit():
     bed = Bed()
     bed.schema("department", "Group")
     bed.settle()
@@ -146,7 +152,7 @@ def test_a_group_is_found_by_its_mark_after_a_crash_with_an_edited_spec():
     assert bed.ready("LldapGroup", "teams") == VERIFIED
 
 
-def test_C06_a_group_that_is_deleted_right_before_its_rename_is_made_anew_at_once():
+def test_group_is_recreated_when_deleted_in_lldap_just_before_rename():
     bed = bed_with("Engineering")
     delete = before("updateGroup", lambda: Directory(bed).delete_group("Engineering"))
     bed.lldap.hooks.append(delete)
@@ -156,7 +162,7 @@ def test_C06_a_group_that_is_deleted_right_before_its_rename_is_made_anew_at_onc
     assert bed.mutations() == ["updateGroup", "createGroupWithDetails"]
 
 
-def test_a_rename_onto_a_name_that_was_taken_a_moment_ago_is_a_conflict():
+def test_rename_reports_conflict_when_name_is_taken_just_before_update_call():
     bed = bed_with("Red")
     directory = Directory(bed)
     bed.lldap.hooks.append(before("updateGroup", lambda: directory.make_group("blue")))

@@ -1,4 +1,4 @@
-"""spec.allowedNamespaces and spec.includeGroups of an LldapGroup."""
+"""Tests spec.allowedNamespaces and spec.includeGroups of an LldapGroup."""
 
 import pytest
 
@@ -28,7 +28,7 @@ def groups_ready(bed, user):
     return bed.condition("LldapUser", user, "GroupsReady") or {}
 
 
-def test_an_application_reads_from_its_own_namespace_while_that_is_allowed(bed):
+def test_user_is_in_built_in_group_only_while_allowed_namespaces_lists_its_namespace(bed):
     becomes(bed, "LldapGroup", READERS, ("True", "BuiltIn"), VIRTUAL)
     bed.user("app", groups=["lldap_strict_readonly"])
     becomes(bed, "LldapUser", "app")
@@ -45,7 +45,7 @@ def test_an_application_reads_from_its_own_namespace_while_that_is_allowed(bed):
     has_members(bed, lldap_strict_readonly=[])
 
 
-def test_what_a_namespace_retained_goes_when_it_is_taken_off_the_list(bed):
+def test_retained_members_leave_group_when_their_namespace_is_no_longer_allowed(bed):
     bed.group("vpn", "team-b", allowedNamespaces=["*"])
     bed.user("alice", groups=["vpn"], deletionPolicy="Retain")
     bed.user("bob")
@@ -58,8 +58,8 @@ def test_what_a_namespace_retained_goes_when_it_is_taken_off_the_list(bed):
     has_members(bed, vpn=[])
 
 
-def test_a_new_object_of_a_built_in_group_leaves_accounts_without_an_object_alone():
-    """As after an uninstall and a new install."""
+def test_recreated_built_in_group_object_keeps_retained_accounts_until_spec_changes():
+    """The LldapGroup is deleted and created again, as happens when the operator is reinstalled."""
     bed = Bed()
     becomes(bed, "LldapGroup", READERS, ("True", "BuiltIn"), VIRTUAL)
     bed.merge("LldapGroup", READERS, {"spec": {"allowedNamespaces": ["team-a"]}}, VIRTUAL)
@@ -74,7 +74,7 @@ def test_a_new_object_of_a_built_in_group_leaves_accounts_without_an_object_alon
     has_members(bed, lldap_strict_readonly=[])
 
 
-def test_rights_are_given_by_name_and_times_are_real(bed):
+def test_api_server_rejects_wildcard_or_includes_on_lldap_admin_and_invalid_expiry(bed):
     bed.group("admins")
     bed.user("alice")
     for spec in ({"allowedNamespaces": ["*"]}, {"includeGroups": ["family"]}):
@@ -84,7 +84,7 @@ def test_rights_are_given_by_name_and_times_are_real(bed):
         assert "spec.expiresAt" in refusal(bed, "LldapUser", "alice", {"spec": {"expiresAt": time}})
 
 
-def test_members_flow_up_and_a_cycle_keeps_nobody_in(bed):
+def test_include_groups_cycle_is_reported_and_keeps_no_member_after_direct_removal(bed):
     bed.group("family", includeGroups=["all"])
     bed.group("media", includeGroups=["family"])
     bed.group("all", includeGroups=["media"])
@@ -98,7 +98,7 @@ def test_members_flow_up_and_a_cycle_keeps_nobody_in(bed):
     has_members(bed, family=[], media=[], all=[])
 
 
-def test_a_group_of_another_namespace_is_included_only_if_that_is_allowed(bed):
+def test_include_groups_adds_members_of_other_namespace_only_when_allowed(bed):
     bed.group("guests", "team-b")
     bed.user("bob", "team-b", groups=["guests"])
     bed.group("media", includeGroups=["guests"])
@@ -110,7 +110,7 @@ def test_a_group_of_another_namespace_is_included_only_if_that_is_allowed(bed):
 
 @pytest.fixture
 def media():
-    """It includes family, where alice is, and friends."""
+    """Return a test bed in which media includes family and friends, and alice is in family."""
     bed = Bed()
     bed.group("family")
     bed.group("friends")
@@ -121,7 +121,7 @@ def media():
     return bed
 
 
-def test_members_by_hand_count_from_the_next_resync(media):
+def test_include_groups_follows_members_changed_in_lldap_after_resync(media):
     Directory(media).make_user("bob", "family")
     media.run(1400, step=100)
     has_members(media, media=["alice", "bob"])
@@ -131,7 +131,7 @@ def test_members_by_hand_count_from_the_next_resync(media):
     has_members(media, media=["alice"])
 
 
-def test_moving_between_included_groups_and_renaming_one_take_nobody_out(media):
+def test_parent_group_keeps_member_who_moves_between_included_groups(media):
     media.user("alice", groups=["friends"])
     media.settle()
     media.group("friends", displayName="pals")
@@ -140,14 +140,14 @@ def test_moving_between_included_groups_and_renaming_one_take_nobody_out(media):
     assert media.mutations().count("removeUserFromGroup") == 1
 
 
-def test_one_person_joining_costs_calls_for_that_person_only(media):
+def test_new_member_of_included_group_causes_lldap_calls_only_for_that_user(media):
     media.user("bob", groups=["family"])
     media.settle()
     assert media.mutations() == ["createUser", "updateUser", "addUserToGroup", "addUserToGroup"]
     assert set(media.operations()) <= {"user", *media.mutations()}
 
 
-def test_a_dry_run_names_the_included_groups_too(media):
+def test_user_dry_run_also_names_removal_from_parent_group(media):
     media.annotate("LldapUser", "alice", "dry-run")
     media.user("alice")
     media.settle()
@@ -157,7 +157,7 @@ def test_a_dry_run_names_the_included_groups_too(media):
     assert media.mutations() == []
 
 
-def test_a_group_with_a_name_of_lldap_is_not_adopted_by_a_tenant():
+def test_group_with_lldap_prefix_is_not_adopted_by_tenant_namespace():
     bed = Bed()
     Directory(bed).make_group("lldap_mfa_disabled")
     bed.group("lldap_mfa_disabled")

@@ -1,4 +1,4 @@
-"""The virtual objects of lldap's three built-in groups."""
+"""Tests the LldapGroups that the operator creates for lldap's three built-in groups."""
 
 import pytest
 
@@ -37,7 +37,7 @@ def patch(bed, change, name=ADMIN):
     bed.merge("LldapGroup", name, change, VIRTUAL)
 
 
-def test_each_built_in_group_has_its_object_with_label_annotation_and_no_finalizer():
+def test_each_built_in_group_has_object_with_label_annotation_and_no_finalizer():
     bed = settled()
     directory = Directory(bed)
     for name, group in OBJECTS.items():
@@ -52,7 +52,7 @@ def test_each_built_in_group_has_its_object_with_label_annotation_and_no_finaliz
         assert found["status"]["uuid"] == row.columns["uuid"]
 
 
-def test_an_object_that_cannot_be_made_yet_is_made_later():
+def test_built_in_group_object_is_created_on_retry_after_api_error():
     bed = Bed()
     failed = RawResponse(500, {}, b"")
     bed.api_transport.before = lambda call: failed if call.path.endswith(ADMIN) else None
@@ -74,7 +74,7 @@ def test_an_object_that_cannot_be_made_yet_is_made_later():
         {"metadata": {"annotations": {BUILT_IN_ANNOTATION: "false"}}},
     ],
 )
-def test_a_foreign_edit_is_undone_and_reported(change):
+def test_edit_of_built_in_group_object_is_reverted_and_reported(change):
     bed = settled()
     before = Directory(bed).dump()
     patch(bed, change)
@@ -91,7 +91,7 @@ def test_a_foreign_edit_is_undone_and_reported(change):
     assert bed.api_writes() == []
 
 
-def test_what_others_add_beside_the_spec_stays():
+def test_built_in_group_object_keeps_added_labels_and_annotations():
     bed = settled()
     patch(bed, {"metadata": {"labels": {"team": "x"}, "annotations": {"note": "y"}}})
     bed.settle()
@@ -101,7 +101,7 @@ def test_what_others_add_beside_the_spec_stays():
     assert bed.events.reasons() == []
 
 
-def test_our_finalizer_is_taken_off_if_found():
+def test_operator_removes_only_its_own_finalizer_from_built_in_group_object():
     bed = settled()
     patch(bed, {"metadata": {"finalizers": [LLDAP_GROUP.finalizer, "example.org/other"]}})
     bed.settle()
@@ -109,10 +109,10 @@ def test_our_finalizer_is_taken_off_if_found():
     assert metadata["finalizers"] == ["example.org/other"]
 
 
-# --- lldap's side ----------------------------------------------------------------------------
+# --- changes in lldap ------------------------------------------------------------------------
 
 
-def test_a_built_in_that_is_renamed_in_lldap_is_pending_and_not_followed():
+def test_built_in_group_object_is_not_ready_after_group_is_renamed_in_lldap():
     bed = settled()
     bed.user("carol", VIRTUAL)
     bed.settle()
@@ -126,10 +126,10 @@ def test_a_built_in_that_is_renamed_in_lldap_is_pending_and_not_followed():
     assert edges(bed) == set()
 
 
-# --- who counts as virtual -------------------------------------------------------------------
+# --- which objects represent a built-in group ------------------------------------------------
 
 
-def test_the_annotation_on_any_other_object_counts_for_nothing():
+def test_built_in_annotation_on_ordinary_group_is_ignored():
     bed = settled()
     annotation = {BUILT_IN_ANNOTATION: "true"}
     bed.apply("LldapGroup", "any", {"displayName": "Team"}, annotations=annotation)
@@ -141,7 +141,7 @@ def test_the_annotation_on_any_other_object_counts_for_nothing():
     assert not Directory(bed).has_group("Team")
 
 
-def test_an_object_that_was_there_before_becomes_the_virtual_one():
+def test_existing_object_with_reserved_name_becomes_built_in_group_object():
     bed = Bed()
     group_named(bed, ADMIN, "Team", VIRTUAL)
     bed.settle()
@@ -150,8 +150,8 @@ def test_an_object_that_was_there_before_becomes_the_virtual_one():
     assert not Directory(bed).has_group("Team")
 
 
-def test_two_instances_share_a_namespace():
-    """The second one's operator has an lldap of its own; here both look at the same."""
+def test_two_instances_keep_separate_built_in_group_objects_in_one_namespace():
+    """Both instances use the same lldap here, although each would normally have its own."""
     bed = settled()
     bed.start(settings={"instance": "other"})
     bed.settle()
@@ -163,4 +163,5 @@ def test_two_instances_share_a_namespace():
             assert bed.ready("LldapGroup", name, VIRTUAL) == SHOWN
     bed.delete("LldapGroup", ADMIN, VIRTUAL)
     bed.settle()
-    assert not bed.exists("LldapGroup", ADMIN, VIRTUAL)  # the other instance's is none of its
+    # The running instance `other` does not recreate an object of the instance `default`.
+    assert not bed.exists("LldapGroup", ADMIN, VIRTUAL)

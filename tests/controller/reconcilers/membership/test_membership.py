@@ -1,4 +1,4 @@
-"""Memberships: whom they mean, what they wait for, what they add."""
+"""Tests how an LldapMembership resolves its user and group, and adds the user to the group."""
 
 import pytest
 
@@ -22,7 +22,7 @@ DRY_RUN = {"lldap-operator.lukidoescode.com/dry-run": "true"}
 # --- the happy path --------------------------------------------------------------------------
 
 
-def test_a_membership_adds_the_user_and_records_both_ends_under_seal():
+def test_membership_adds_user_and_records_user_and_group_ids_in_signed_status():
     bed = alice_in_team()
     directory = Directory(bed)
     status = bed.get("LldapMembership", "alice-team")["status"]
@@ -35,7 +35,7 @@ def test_a_membership_adds_the_user_and_records_both_ends_under_seal():
     assert len(status["seal"]) == 64
 
 
-def test_resolving_makes_no_call_and_an_edge_that_is_there_none_at_all():
+def test_existing_membership_causes_no_writes_or_group_lookups_after_restart():
     bed = alice_in_team()
     bed.start()
     bed.run(5)
@@ -45,10 +45,10 @@ def test_resolving_makes_no_call_and_an_edge_that_is_there_none_at_all():
     assert bed.api_writes() == []
 
 
-# --- what is missing -------------------------------------------------------------------------
+# --- missing users and groups ----------------------------------------------------------------
 
 
-def test_the_missing_side_is_named():
+def test_membership_message_names_missing_user_or_group():
     bed = Bed()
     bed.membership("alice", "Team")
     bed.settle()
@@ -61,13 +61,14 @@ def test_the_missing_side_is_named():
     assert 'LldapGroup with displayName "Team"' in bed.message("LldapMembership", "alice-team")
 
 
-def test_an_object_that_does_not_hold_its_target_does_not_count():
-    """Whoever may write objects in a namespace could else mean anybody's account."""
+def test_membership_waits_when_user_object_is_in_conflict_for_account():
+    """Otherwise, permission to create objects in one namespace would reach any account."""
     bed = Bed()
     bed.user("alice", "team-b")
     bed.settle()
     bed.clock.advance(5)
-    bed.user("alice")  # in conflict with team-b's
+    # This LldapUser is in conflict, because the LldapUser in team-b already owns the account.
+    bed.user("alice")
     bed.group("Team")
     bed.membership("alice", "Team")
     bed.run(30)
@@ -79,7 +80,7 @@ def test_an_object_that_does_not_hold_its_target_does_not_count():
 # --- drift -----------------------------------------------------------------------------------
 
 
-def test_a_user_deleted_by_hand_comes_back_into_its_groups():
+def test_user_deleted_in_lldap_is_recreated_with_group_memberships():
     bed = alice_in_team()
     before = bed.get("LldapMembership", "alice-team")["status"]["userUuid"]
     Directory(bed).delete_user("alice")
@@ -88,7 +89,7 @@ def test_a_user_deleted_by_hand_comes_back_into_its_groups():
     assert bed.get("LldapMembership", "alice-team")["status"]["userUuid"] != before
 
 
-def test_an_edge_that_no_object_names_is_left_alone():
+def test_memberships_added_in_lldap_survive_resync_and_deletion_of_other_membership():
     bed = alice_in_team()
     directory = Directory(bed)
     directory.make_group("Hand")
@@ -101,7 +102,7 @@ def test_an_edge_that_no_object_names_is_left_alone():
     assert edges(bed) == {("alice", "Hand"), ("guest", "Team")}
 
 
-def test_a_new_value_of_reconcile_at_compares_with_lldap_itself():
+def test_new_reconcile_at_value_restores_membership_removed_in_lldap():
     bed = alice_in_team()
     Directory(bed).remove("alice", "Team")
     bed.annotate("LldapMembership", "alice-team", "reconcile-at", "1")
@@ -115,7 +116,7 @@ def test_a_new_value_of_reconcile_at_compares_with_lldap_itself():
 # --- unmanaged references --------------------------------------------------------------------
 
 
-def test_by_default_what_no_object_manages_cannot_be_referred_to():
+def test_membership_waits_for_unmanaged_user_by_default():
     bed = Bed()
     Directory(bed).make_user("hand")
     bed.group("Team")
@@ -124,7 +125,7 @@ def test_by_default_what_no_object_manages_cannot_be_referred_to():
     assert bed.ready("LldapMembership", "hand-team") == WAITS
 
 
-def test_with_unmanaged_references_a_name_of_lldap_counts():
+def test_membership_joins_unmanaged_user_and_group_when_unmanaged_references_allowed():
     bed = Bed(allow_unmanaged_references=True)
     directory = Directory(bed)
     directory.make_user("hand")
@@ -138,7 +139,7 @@ def test_with_unmanaged_references_a_name_of_lldap_counts():
     assert edges(bed) == set()
 
 
-def test_with_unmanaged_references_a_name_that_an_object_claims_does_not_count():
+def test_unmanaged_references_do_not_resolve_user_of_other_namespace():
     bed = Bed(allow_unmanaged_references=True)
     bed.user("alice", "team-b")
     bed.group("Team")
@@ -147,7 +148,7 @@ def test_with_unmanaged_references_a_name_that_an_object_claims_does_not_count()
     assert bed.ready("LldapMembership", "alice-team") == WAITS
 
 
-def test_with_unmanaged_references_the_own_account_and_built_in_groups_do_not_count():
+def test_unmanaged_references_refuse_operator_account_and_built_in_groups_for_tenants():
     bed = Bed(allow_unmanaged_references=True)
     Directory(bed).make_user("hand")
     bed.group("Team")
@@ -164,7 +165,7 @@ def test_with_unmanaged_references_the_own_account_and_built_in_groups_do_not_co
 # --- dry run ---------------------------------------------------------------------------------
 
 
-def test_a_membership_in_dry_run_claims_nothing():
+def test_dry_run_membership_adds_no_member_and_does_not_block_duplicate():
     bed = Bed()
     bed.user("alice")
     bed.group("Team")
@@ -181,7 +182,7 @@ def test_a_membership_in_dry_run_claims_nothing():
     assert "Conflict" in bed.message("LldapMembership", "a-first")
 
 
-def test_deleting_a_dry_run_membership_waits_while_its_edge_is_there():
+def test_deleting_dry_run_membership_waits_while_user_is_still_in_group():
     bed = alice_in_team()
     bed.annotate("LldapMembership", "alice-team", "dry-run", "true")
     bed.delete("LldapMembership", "alice-team")
@@ -190,14 +191,15 @@ def test_deleting_a_dry_run_membership_waits_while_its_edge_is_there():
     Directory(bed).remove("alice", "Team")
     bed.run(700)
     assert not bed.exists("LldapMembership", "alice-team")
-    assert bed.mutations() == ["updateUser"]  # the grant is erased
+    # The only write removes the LldapMembership from alice's record of grants.
+    assert bed.mutations() == ["updateUser"]
 
 
-# --- what lldap may answer to addUserToGroup -------------------------------------------------
+# --- failures of addUserToGroup --------------------------------------------------------------
 
 
 def bed_with_ends():
-    """Alice and Team are there; the membership is made by the test."""
+    """Return a test bed and its directory, with alice and Team but no LldapMembership yet."""
     bed = Bed()
     bed.user("alice")
     bed.group("Team")
@@ -210,8 +212,8 @@ def bed_with_ends():
     ("kind", "name", "words"),
     [("LldapUser", "alice", "account alice"), ("LldapGroup", "team", "group Team")],
 )
-def test_an_end_that_is_gone_is_named_while_it_does_not_come_back(kind, name, words):
-    """lldap's own words do not say which of the two is missing."""
+def test_membership_names_user_or_group_deleted_just_before_add_call(kind, name, words):
+    """lldap's error does not say whether the user or the group is missing."""
     bed, directory = bed_with_ends()
     bed.annotate(kind, name, "paused", "true")
     bed.settle()
@@ -227,7 +229,7 @@ def test_an_end_that_is_gone_is_named_while_it_does_not_come_back(kind, name, wo
     assert edges(bed) == {("alice", "Team")}
 
 
-def test_another_account_of_that_name_is_not_taken_for_the_one_that_was_meant():
+def test_membership_waits_when_account_is_replaced_just_before_add_call():
     bed, directory = bed_with_ends()
 
     def replace():
@@ -240,7 +242,7 @@ def test_another_account_of_that_name_is_not_taken_for_the_one_that_was_meant():
     assert bed.ready("LldapMembership", "alice-team") == WAITS
 
 
-def test_lock_errors_of_a_database_pass_without_a_word_on_the_object():
+def test_membership_retries_database_deadlocks_without_warning_event():
     bed, _ = bed_with_ends()
     locked = answer(database_error("deadlock detected"))
     bed.lldap.hooks.append(on("addUserToGroup", locked, times=3))
@@ -252,8 +254,8 @@ def test_lock_errors_of_a_database_pass_without_a_word_on_the_object():
     assert not [seen for seen in bed.events.seen if seen[1] == "Warning"]
 
 
-def test_C05_an_edge_that_was_made_by_hand_a_moment_ago_is_success():
-    """The second addUserToGroup is an error of the database."""
+def test_membership_is_ready_when_user_was_added_in_lldap_just_before_add_call():
+    """Adding an existing member makes lldap return a database error, which counts as success."""
     bed, directory = bed_with_ends()
     bed.lldap.hooks.append(before("addUserToGroup", lambda: directory.add("alice", "Team")))
     bed.membership("alice", "Team")
@@ -262,7 +264,7 @@ def test_C05_an_edge_that_was_made_by_hand_a_moment_ago_is_success():
     assert bed.mutations().count("addUserToGroup") == 1
 
 
-def test_an_account_that_was_replaced_unseen_joins_nothing():
+def test_membership_writes_nothing_when_account_was_replaced_in_lldap():
     bed, directory = bed_with_ends()
     directory.delete_user("alice")
     directory.make_user("alice", owner_attr=owner_attr("u", "alice", cluster="other"))
@@ -271,7 +273,7 @@ def test_an_account_that_was_replaced_unseen_joins_nothing():
     assert bed.mutations() == []
 
 
-def test_pending_says_which_end_is_missing_until_both_are_there():
+def test_pending_condition_names_missing_user_or_group_until_both_exist():
     bed = Bed()
     bed.membership("alice", "Team")
     for reason, make in (
@@ -288,7 +290,7 @@ def test_pending_says_which_end_is_missing_until_both_are_there():
     assert bed.condition("LldapMembership", "alice-team", "Pending") is None
 
 
-def test_a_group_in_dry_run_stays_open_to_its_namespace_and_closed_to_others():
+def test_dry_run_group_accepts_members_only_from_its_own_namespace():
     bed = Bed(allow_unmanaged_references=True)
     Directory(bed).make_group("far", owner_attr=owner_attr("u", "far", cluster="other"))
     bed.group("Team")

@@ -1,4 +1,4 @@
-"""What becomes of the edge when the membership goes, or one of its ends."""
+"""Tests whether a user leaves the group in lldap when the LldapMembership is deleted."""
 
 from informers import ConnectionFailed
 from sandbox.lldap.faults import on, postpone, refuse
@@ -11,13 +11,14 @@ from tests.support.groups import (
 )
 
 
-def test_what_never_stood_for_an_edge_goes_while_lldap_is_down():
+def test_unresolved_membership_can_be_deleted_while_lldap_is_down():
     bed = Bed()
     bed.group("Team")
     bed.membership("nobody", "Team")
     bed.settle()
     bed.lldap.hooks.append(refuse)
-    bed.user("alice")  # its pass finds out that lldap is down
+    # Reconciling this LldapUser makes the operator notice that lldap is down.
+    bed.user("alice")
     bed.settle()
     assert not bed.operator.gate.is_open
     bed.delete("LldapMembership", "nobody-team")
@@ -25,7 +26,7 @@ def test_what_never_stood_for_an_edge_goes_while_lldap_is_down():
     assert not bed.exists("LldapMembership", "nobody-team")
 
 
-def test_another_account_of_that_name_keeps_its_place():
+def test_deleting_membership_does_not_remove_other_account_with_same_name():
     bed = alice_in_team()
     bed.annotate("LldapUser", "alice", "paused", "true")
     directory = Directory(bed)
@@ -38,10 +39,10 @@ def test_another_account_of_that_name_keeps_its_place():
     assert bed.mutations() == []
 
 
-# --- the ends go too -------------------------------------------------------------------------
+# --- the LldapUser or LldapGroup is deleted first --------------------------------------------
 
 
-def test_a_retained_group_that_was_renamed_since_loses_the_edge_too():
+def test_deleting_membership_removes_user_from_retained_group_renamed_in_lldap():
     bed = alice_in_team(group="Retain")
     bed.delete("LldapGroup", "team")
     bed.settle()
@@ -53,7 +54,7 @@ def test_a_retained_group_that_was_renamed_since_loses_the_edge_too():
     assert edges(bed) == set()
 
 
-def test_the_edge_of_a_retained_user_goes_by_the_record_in_lldap():
+def test_deleting_membership_without_status_removes_retained_user_from_group():
     bed = alice_in_team(user="Retain")
     bed.delete("LldapUser", "alice")
     bed.settle()
@@ -66,7 +67,7 @@ def test_the_edge_of_a_retained_user_goes_by_the_record_in_lldap():
 # --- an uninstall ----------------------------------------------------------------------------
 
 
-def test_a_removal_waits_while_the_api_server_does_not_say_whether_it_is_an_uninstall():
+def test_membership_deletion_waits_while_uninstall_check_cannot_reach_api_server():
     bed = alice_in_team()
 
     def fail(call):
@@ -84,10 +85,10 @@ def test_a_removal_waits_while_the_api_server_does_not_say_whether_it_is_an_unin
     assert not bed.exists("LldapMembership", "alice-team")
 
 
-# --- crashes and lost answers ----------------------------------------------------------------
+# --- late responses --------------------------------------------------------------------------
 
 
-def test_an_edge_whose_addition_landed_late_goes_with_the_object():
+def test_deleting_membership_removes_member_whose_add_call_completed_late():
     bed = Bed()
     bed.user("alice")
     bed.group("Team")

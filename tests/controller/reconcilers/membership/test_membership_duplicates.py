@@ -1,4 +1,4 @@
-"""Two objects for one pair: one stands for it, and it outlives either."""
+"""Tests two LldapMemberships that name the same user and group."""
 
 from tests.support.bed import Bed
 from tests.support.directory import Directory
@@ -9,7 +9,11 @@ SPEC = {"userName": "alice", "groupName": "Team"}
 
 
 def bed_with_two(second="team-a", **rules):
-    """Alice in Team twice: by team-a/first, and later by second/second in other letters."""
+    """Return a test bed with two LldapMemberships that add alice to Team.
+
+    The older one, `first`, is in team-a. The newer one is in the namespace given by `second`, and
+    spells both names in upper case.
+    """
     bed = Bed(**rules)
     bed.user("alice")
     bed.group("Team")
@@ -21,7 +25,7 @@ def bed_with_two(second="team-a", **rules):
     return bed
 
 
-def test_deleting_both_at_once_removes_the_edge():
+def test_deleting_both_duplicate_memberships_removes_user_from_group():
     bed = bed_with_two()
     bed.delete("LldapMembership", "first")
     bed.delete("LldapMembership", "second")
@@ -29,7 +33,7 @@ def test_deleting_both_at_once_removes_the_edge():
     assert edges(bed) == set()
 
 
-def test_the_edge_is_handed_over_between_namespaces_too():
+def test_duplicate_membership_in_other_namespace_takes_over_when_first_is_deleted():
     bed = Bed(allow_unmanaged_references=True)
     directory = Directory(bed)
     directory.make_user("alice")
@@ -43,10 +47,11 @@ def test_the_edge_is_handed_over_between_namespaces_too():
     bed.delete("LldapMembership", "first")
     bed.settle()
     assert bed.ready("LldapMembership", "second", "team-b") == VERIFIED
-    assert bed.mutations() == ["updateUser"]  # the grant names the second
+    # The only write makes alice's record of grants name the second LldapMembership.
+    assert bed.mutations() == ["updateUser"]
 
 
-def test_who_holds_the_edge_keeps_it_against_an_older_object():
+def test_active_membership_stays_ready_when_older_duplicate_leaves_dry_run():
     bed = Bed()
     bed.user("alice")
     bed.group("Team")
@@ -61,8 +66,8 @@ def test_who_holds_the_edge_keeps_it_against_an_older_object():
     assert bed.ready("LldapMembership", "older") == CONFLICT
 
 
-def test_a_membership_that_means_nothing_keeps_nobody_from_the_pair():
-    """In team-b there is no alice: its older object claims no pair."""
+def test_older_unresolved_membership_in_other_namespace_does_not_block_valid_one():
+    """team-b has no LldapUser alice, so its older LldapMembership does not compete."""
     bed = Bed()
     bed.membership("alice", "Team", "team-b", name="squatter")
     bed.settle()
@@ -75,8 +80,8 @@ def test_a_membership_that_means_nothing_keeps_nobody_from_the_pair():
     assert bed.ready("LldapMembership", "squatter", "team-b") == WAITS
 
 
-def test_a_membership_that_means_nothing_keeps_no_edge_in_lldap():
-    """Else whoever may write memberships anywhere could keep people where they were."""
+def test_unresolved_duplicate_membership_does_not_keep_user_in_group():
+    """Otherwise, an LldapMembership in any namespace could prevent a user's removal."""
     bed = bed_with_two("team-b")
     bed.delete("LldapMembership", "first")
     bed.run(15)
@@ -84,7 +89,7 @@ def test_a_membership_that_means_nothing_keeps_no_edge_in_lldap():
     assert bed.ready("LldapMembership", "second", "team-b") == WAITS
 
 
-def test_a_refused_membership_neither_blocks_nor_keeps_a_built_in_edge():
+def test_refused_admin_membership_neither_blocks_valid_one_nor_keeps_user_in_group():
     bed = Bed()
     bed.membership("mallory", "lldap_admin", "team-a", name="squatter")
     bed.settle()
@@ -99,7 +104,7 @@ def test_a_refused_membership_neither_blocks_nor_keeps_a_built_in_edge():
     assert edges(bed) == set()
 
 
-def test_a_forged_record_makes_nobody_the_holder():
+def test_duplicate_membership_stays_in_conflict_despite_copied_status():
     bed = Bed()
     bed.user("alice")
     bed.group("Team")
@@ -120,4 +125,5 @@ def test_a_forged_record_makes_nobody_the_holder():
     bed.delete("LldapMembership", "second")
     bed.run(5)
     assert edges(bed) == {("alice", "Team")}
-    assert bed.mutations() == ["updateUser"]  # Its reason is erased.
+    # The only write removes the second LldapMembership from alice's record of grants.
+    assert bed.mutations() == ["updateUser"]

@@ -1,4 +1,4 @@
-"""The life of an LldapMembership."""
+"""Tests the userName and groupName fields of an LldapMembership."""
 
 import pytest
 
@@ -16,7 +16,7 @@ def bed(installed_bed):
     return installed_bed
 
 
-def test_it_says_how_lldap_calls_the_group_whose_object_it_names(bed):
+def test_membership_suggests_display_name_when_group_name_is_object_name(bed):
     bed.user("alice")
     bed.apply("LldapGroup", "dev-team", {"displayName": "Dev Team"})
     bed.membership("alice", "dev-team")
@@ -25,7 +25,7 @@ def test_it_says_how_lldap_calls_the_group_whose_object_it_names(bed):
     bed.until(lambda: said in bed.message("LldapMembership", "alice-dev-team"))
 
 
-def test_its_ends_cannot_be_changed(bed):
+def test_membership_user_name_and_group_name_are_immutable(bed):
     alice_in_devs(bed)
     for field in ("userName", "groupName"):
         change = {"spec": {field: "other"}}

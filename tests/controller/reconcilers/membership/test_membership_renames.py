@@ -1,4 +1,4 @@
-"""A name that means another group now: which edge comes, which goes, which stays."""
+"""Tests LldapMemberships whose group is renamed, or whose group name is reused by a new group."""
 
 from tests.support.directory import Directory
 from tests.support.groups import (
@@ -11,7 +11,7 @@ from tests.support.groups import (
 )
 
 
-def test_after_a_rename_the_new_membership_comes_before_the_old_one_goes():
+def test_user_stays_in_renamed_group_when_new_membership_replaces_old_one():
     bed = alice_in_team()
     group_named(bed, "team", "Crew")
     bed.settle()
@@ -25,14 +25,14 @@ def test_after_a_rename_the_new_membership_comes_before_the_old_one_goes():
 
 
 def moved(bed):
-    """Team is renamed to Crew, and another group is called Team now."""
+    """Rename the group Team to Crew, and then create another group named Team."""
     group_named(bed, "team", "Crew")
     bed.run(15)
     group_named(bed, "second", "Team")
     bed.run(15)
 
 
-def test_a_name_that_means_another_group_now_moves_the_edge():
+def test_membership_moves_user_when_group_name_is_reused_by_other_group():
     bed = alice_in_team()
     moved(bed)
     assert edges(bed) == {("alice", "Team")}
@@ -47,12 +47,15 @@ def test_a_name_that_means_another_group_now_moves_the_edge():
 
 
 def lists(bed):
-    """How often all memberships of the namespace were asked for; the watch lists other paths."""
+    """Count the requests that list the LldapMemberships of team-a.
+
+    The informer lists a different path, so its requests are not counted.
+    """
     calls = [answered.call for answered in bed.api_transport.calls]
     return sum(c.path.endswith("/namespaces/team-a/lldapmemberships") for c in calls)
 
 
-def test_the_api_server_is_asked_who_has_the_former_edge_and_not_before_a_deletion():
+def test_memberships_are_listed_from_api_server_on_name_reuse_but_not_on_deletion():
     bed = alice_in_team()
     moved(bed)
     assert lists(bed) == 1
@@ -62,7 +65,7 @@ def test_the_api_server_is_asked_who_has_the_former_edge_and_not_before_a_deleti
     assert lists(bed) == 1
 
 
-def test_a_former_edge_that_another_object_stands_for_stays():
+def test_user_stays_in_renamed_group_after_name_reuse_if_other_membership_names_group():
     bed = alice_in_team()
     group_named(bed, "team", "Crew")
     bed.membership("alice", "Crew")
@@ -72,14 +75,14 @@ def test_a_former_edge_that_another_object_stands_for_stays():
     assert edges(bed) == {("alice", "Crew"), ("alice", "Team")}
 
 
-def test_a_former_edge_is_removed_without_a_hash_key_too():
+def test_user_leaves_renamed_group_after_name_reuse_even_without_hash_key():
     bed = alice_in_team()
     bed.start(hash_key=None)
     moved(bed)
     assert edges(bed) == {("alice", "Team")}
 
 
-def test_an_edge_that_only_a_forged_status_names_is_left_with_a_warning():
+def test_deleting_membership_warns_and_keeps_user_in_group_named_by_forged_status():
     bed = alice_in_team()
     Directory(bed).make_group("Crew", "alice")
     crew = {"groupId": group_ids(bed)["Crew"], "groupUuid": Directory(bed).group_uuid("Crew")}

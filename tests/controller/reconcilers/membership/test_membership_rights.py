@@ -1,4 +1,4 @@
-"""Who may hand out rights by a membership, and what a forged status can do: nothing."""
+"""Tests which LldapMemberships may grant built-in groups, and that a forged status is ignored."""
 
 import pytest
 
@@ -17,12 +17,13 @@ REFUSED = ("False", "ProtectedAccount")
     [
         ("lldap_admin", REFUSED),
         ("LLDAP_Admin", REFUSED),
-        ("lldap_admin ", REFUSED),  # LDAP compares without the spaces
+        # LDAP ignores surrounding spaces when it compares names.
+        ("lldap_admin ", REFUSED),
         (" lldap_admin", REFUSED),
         ("1", WAITS),
     ],
 )
-def test_a_tenant_makes_nobody_an_admin(name, answer):
+def test_membership_in_tenant_namespace_cannot_add_user_to_lldap_admin(name, answer):
     bed = Bed()
     bed.user("mallory")
     bed.membership("mallory", name, name="m")
@@ -36,7 +37,7 @@ def test_a_tenant_makes_nobody_an_admin(name, answer):
     assert "removeUserFromGroup" not in bed.mutations()
 
 
-def test_the_virtual_namespace_can():
+def test_membership_in_virtual_group_namespace_adds_user_to_built_in_group():
     bed, name = Bed(), "lldap_strict_readonly"
     bed.user("carol", VIRTUAL)
     bed.membership("carol", name.upper(), VIRTUAL, name="m")
@@ -49,8 +50,8 @@ def test_the_virtual_namespace_can():
     assert edges(bed) == set()
 
 
-def test_no_object_of_a_tenant_stands_for_a_built_in_group():
-    """Neither by its name, nor by the annotation, nor by the name of a virtual object."""
+def test_tenant_group_object_cannot_impersonate_built_in_group():
+    """The displayName, the built-in annotation and the reserved object name all have no effect."""
     bed = Bed()
     bed.user("mallory")
     annotation = {"lldap-resources-operator.lukidoescode.com/built-in": "true"}
@@ -65,7 +66,7 @@ def test_no_object_of_a_tenant_stands_for_a_built_in_group():
 
 
 @pytest.mark.parametrize("unmanaged", [False, True])
-def test_nothing_but_the_virtual_object_stands_for_a_built_in_group(unmanaged):
+def test_second_object_for_lldap_admin_cannot_open_group_to_other_namespace(unmanaged):
     bed = Bed(allow_unmanaged_references=unmanaged)
     bed.user("carol")
     shadow = {"displayName": "lldap_admin", "allowedNamespaces": ["team-a"]}
@@ -76,7 +77,7 @@ def test_nothing_but_the_virtual_object_stands_for_a_built_in_group(unmanaged):
     assert edges(bed) == set()
 
 
-def test_a_namespace_that_is_no_longer_the_virtual_one_changes_no_built_in_edge():
+def test_membership_in_former_virtual_group_namespace_leaves_built_in_group_unchanged():
     bed = Bed(virtual_group_namespace="team-b")
     bed.user("carol", "team-b")
     bed.membership("carol", "lldap_password_manager", "team-b", name="m")
@@ -92,11 +93,15 @@ def test_a_namespace_that_is_no_longer_the_virtual_one_changes_no_built_in_edge(
     assert "LeftAlone" in bed.events.reasons()
 
 
-# --- a status that somebody has written ------------------------------------------------------
+# --- forged status ---------------------------------------------------------------------------
 
 
 def bed_with_hand_made_edge(**options):
-    """Bob is in Hand by hand; alice is in Team by team-a/alice-team."""
+    """Return a test bed with members added in lldap and one declared member.
+
+    bob was added to Hand and lldap_admin directly in lldap. alice is in Team through the
+    LldapMembership team-a/alice-team.
+    """
     bed = Bed()
     if options:
         bed.start(**options)
@@ -132,7 +137,7 @@ def forge(bed, user, group, seal):
 
 @pytest.mark.parametrize("then", ["kept", "deleted", "pending and deleted", "restarted"])
 @pytest.mark.parametrize("forgery", FORGERIES)
-def test_a_forged_record_takes_nobody_out_of_a_group(forgery, then):
+def test_forged_membership_status_removes_no_user_from_group(forgery, then):
     bed = bed_with_hand_made_edge()
     forge(bed, *FORGERIES[forgery])
     before = edges(bed) - {("alice", "Team")}
@@ -153,7 +158,7 @@ def test_a_forged_record_takes_nobody_out_of_a_group(forgery, then):
         assert (real["userId"], real["groupId"]) == ("alice", group_ids(bed)["Team"])
 
 
-def test_without_a_hash_key_a_record_removes_nothing_and_what_is_meant_now_does():
+def test_membership_without_hash_key_ignores_status_and_removes_only_user_in_spec():
     bed = bed_with_hand_made_edge(hash_key=None)
     assert "seal" not in bed.get("LldapMembership", "alice-team")["status"]
     forge(bed, *FORGERIES["another's edge, no seal"])

@@ -1,4 +1,4 @@
-"""What Git takes away is taken away, and what it keeps is kept, whatever Kubernetes does."""
+"""Tests that memberships follow the manifests through deletions, restores and outages."""
 
 import pytest
 
@@ -15,14 +15,14 @@ def bed(installed_bed):
 
 
 def two_ways_into_wifi(bed, **spec):
-    """Ada names the group; Ben has a membership that somebody wrote."""
+    """Add ada to wifi through spec.groups, and ben through an explicit LldapMembership."""
     joins(bed, "ada", ["wifi"], **spec)
     bed.user("ben", **spec)
     bed.membership("ben", "wifi")
     becomes(bed, "LldapMembership", "ben-wifi")
 
 
-def test_adopted_people_leave_their_groups_when_their_files_are_removed(bed):
+def test_adopted_users_leave_their_groups_when_their_objects_are_deleted(bed):
     directory = make_groups(bed, "wifi")
     directory.make_user("ada")
     directory.make_user("ben")
@@ -35,7 +35,7 @@ def test_adopted_people_leave_their_groups_when_their_files_are_removed(bed):
 
 
 @pytest.mark.parametrize("order", [1, -1], ids=["groups first", "users first"])
-def test_deleting_all_objects_that_say_retain_empties_no_group(bed, order):
+def test_deleting_all_objects_with_retain_policy_keeps_group_members(bed, order):
     directory = make_groups(bed, "wifi", deletionPolicy="Retain")
     for name in ("ada", "ben"):
         joins(bed, name, ["wifi"], deletionPolicy="Retain")
@@ -49,7 +49,7 @@ def test_deleting_all_objects_that_say_retain_empties_no_group(bed, order):
     assert "removeUserFromGroup" not in bed.operations()
 
 
-def test_a_user_in_dry_run_keeps_nobody_in_a_group_with_exact_members(bed):
+def test_exact_members_removes_account_declared_only_by_dry_run_user(bed):
     directory = make_groups(bed, "safe", exactMembers=True)
     bed.user("ada", groups=["safe"], annotations={DRY_RUN_ANNOTATION: "true"})
     becomes(bed, "LldapUser", "ada", ("True", "DryRun"))
@@ -60,7 +60,7 @@ def test_a_user_in_dry_run_keeps_nobody_in_a_group_with_exact_members(bed):
     assert directory.members("safe") == set()
 
 
-def test_a_namesake_inherits_nothing_from_orphaned_memberships(bed):
+def test_new_user_with_same_name_inherits_no_groups_from_orphaned_memberships(bed):
     joins(bed, "ada", ["lldap_admin"], VIRTUAL)
     delete_unseen(bed, "ada", "orphan", VIRTUAL)
     bed.start()
@@ -73,7 +73,7 @@ def test_a_namesake_inherits_nothing_from_orphaned_memberships(bed):
     assert bed.names("LldapMembership", VIRTUAL) == []
 
 
-def test_with_a_deletion_delay_a_rename_that_prunes_first_keeps_the_account(bed):
+def test_user_recreated_under_new_object_name_within_deletion_delay_keeps_account(bed):
     bed.start(settings={"deletion_delay_seconds": 300})
     directory = make_groups(bed, "wifi", "choir")
     joins(bed, "ada", ["wifi"])
@@ -92,7 +92,7 @@ def test_with_a_deletion_delay_a_rename_that_prunes_first_keeps_the_account(bed)
 
 
 @pytest.mark.parametrize("seen", [True, False], ids=["edited later", "edited at once"])
-def test_a_name_that_is_removed_after_a_restore_is_revoked(bed, seen):
+def test_group_removed_from_spec_groups_after_cluster_restore_is_revoked(bed, seen):
     make_groups(bed, "wifi", "safe")
     joins(bed, "ada", ["wifi", "safe"])
     bed.stop()
@@ -110,7 +110,7 @@ def test_a_name_that_is_removed_after_a_restore_is_revoked(bed, seen):
     assert owner["uid"] == bed.get("LldapUser", "ada")["metadata"]["uid"]
 
 
-def test_a_revocation_outlasts_an_outage_and_the_deletion_of_the_user(bed):
+def test_group_removal_completes_after_lldap_outage_although_user_object_is_deleted(bed):
     directory = make_groups(bed, "wifi")
     two_ways_into_wifi(bed, deletionPolicy="Retain")
     bed.lldap.hooks.append(refuse)

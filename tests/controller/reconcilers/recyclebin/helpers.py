@@ -1,4 +1,4 @@
-"""What the tests of the recycle bin do and look at."""
+"""Provides constants and helper functions for the tests of the recycle bin."""
 
 from tests.support.bed import Bed
 from tests.support.commandline import run_on
@@ -42,6 +42,6 @@ def rename_in_lldap(bed, old, new):
 
 
 def purge(bed, **which):
-    """Return the exit code and the output."""
+    """Run the `purge` command, and return its exit code and output."""
     ran = run_on(bed, "purge", *(f"--{kind}={name}" for kind, name in which.items()))
     return ran.code, ran.said

@@ -1,4 +1,4 @@
-"""The rules of the recycle bin and its guard: facts in, decision out."""
+"""Tests the decision functions of the recycle bin and of the guard against mass deletion."""
 
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
@@ -68,7 +68,7 @@ STEPS = {
 
 
 @pytest.mark.parametrize(("facts", "action"), STEPS.values(), ids=list(STEPS))
-def test_what_happens_next(facts, action):
+def test_decide_bin_chooses_next_action_for_each_state_of_deleted_entry(facts, action):
     assert decide_bin(facts) is action
 
 
@@ -92,23 +92,25 @@ def deleted(seconds, cluster="here", **more):
         ([-100, 100, -100, 100, 0], True),
     ],
 )
-def test_deletions_count_together_within_one_delay(seconds, is_many):
+def test_mass_deletion_is_detected_when_threshold_is_reached_within_deletion_delay(
+    seconds, is_many
+):
     assert is_among_many(RULES, map(deleted, seconds), NOW) is is_many
 
 
-def test_earlier_confirmed_and_foreign_deletions_do_not_count():
+def test_deleted_near_excludes_old_confirmed_and_other_cluster_deletions():
     entries = [deleted(-119), deleted(-120), deleted(0, is_confirmed=True), deleted(0, "there")]
     assert [each for _, each in deleted_near(RULES, entries, NOW)] == entries[:1]
 
 
 @pytest.mark.parametrize(("seconds", "is_kept"), [(119, True), (120, False)])
-def test_a_hold_keeps_what_was_deleted_within_one_delay(seconds, is_kept):
+def test_held_deletion_protects_entries_deleted_within_one_deletion_delay(seconds, is_kept):
     held = recycle_state(deleted(0, held=Held(NOW, NOW)))
     assert is_kept_by_hold(RULES, recycle_state(deleted(seconds)), [held]) is is_kept
 
 
 @pytest.mark.parametrize(("seconds", "pending"), [(0, 0), (DELAY + 1, 1)])
-def test_a_lock_out_is_pending_only_after_the_delay(seconds, pending):
+def test_lock_out_counts_as_pending_only_after_deletion_delay(seconds, pending):
     bed = bed_with_bin()
     bed.user("alice")
     bed.settle()
@@ -120,7 +122,7 @@ def test_a_lock_out_is_pending_only_after_the_delay(seconds, pending):
 
 
 @pytest.mark.parametrize("is_paused", [False, True])
-def test_a_restored_group_takes_a_retained_member_back_unless_that_is_paused(bed, is_paused):
+def test_restored_group_gets_retained_member_back_unless_user_is_paused(bed, is_paused):
     bed.group("staff")
     bed.user("alice", groups=["staff"])
     bed.settle()

@@ -1,4 +1,4 @@
-"""Entries that 0.3.0 stored follow today's rules, and 0.3.0 reads the entries of today."""
+"""Tests that release 0.3.0 and the current code can read each other's recycle bin entries."""
 
 import pytest
 
@@ -26,7 +26,11 @@ KEY = {"attributes": accounts.attributes(key=["ssh-ed25519 AAAA"])}
 
 
 def fill_the_bin(bed):
-    """dana and staff are past their delay. ida is in staff by her spec, bob and dana by hand."""
+    """Delete the user dana and the group staff, and wait until their deletion delay has ended.
+
+    Before the deletion, ida joins staff through spec.groups, and bob and dana are added to staff
+    directly in lldap.
+    """
     directory = Directory(bed)
     bed.schema("key")
     bed.group("staff")
@@ -40,7 +44,7 @@ def fill_the_bin(bed):
     lock_out(bed, GROUP, "staff")
 
 
-def test_the_entries_of_the_release_give_no_access_and_are_restored_whole(running):
+def test_recycle_bin_entries_of_0_3_0_give_no_access_and_are_restorable_after_upgrade(running):
     bed = bed_with_bin()
     directory = Directory(bed)
     with running("0.3.0", bed, **RULES) as old:
@@ -53,7 +57,8 @@ def test_the_entries_of_the_release_give_no_access_and_are_restored_whole(runnin
     upgrade(bed, **RULES)
     assert (groups_of(bed, "bob"), groups_of(bed, "ida")) == (set(), set())
     assert not bed.exists("Secret", "dana")
-    # The release noted no address. That of sam was still there when the delay ended.
+    # Release 0.3.0 did not record the e-mail address of a deleted account, so dana is restored with
+    # any address. sam still had his address at the upgrade, so a different address is a conflict.
     bed.user("dana", email="new@example.org", **generate("dana"))
     bed.user("sam", email="another@example.org")
     bed.group("staff")
@@ -66,7 +71,9 @@ def test_the_entries_of_the_release_give_no_access_and_are_restored_whole(runnin
 
 
 @pytest.mark.parametrize("then", ["restored", "deleted", "upgraded again"])
-def test_the_release_reads_the_entries_of_today(running, then):
+def test_release_0_3_0_restores_or_deletes_current_recycle_bin_entries_after_rollback(
+    running, then
+):
     bed = bed_with_bin()
     directory = Directory(bed)
     fill_the_bin(bed)
@@ -86,7 +93,8 @@ def test_the_release_reads_the_entries_of_today(running, then):
             old.run(2)
             assert old.get(USER, "kim")["status"]["origin"] == "Created"
             assert old.login("dana", password_in(old, "dana")) == 200
-            # The release does not know the list of a group's members.
+            # Release 0.3.0 does not read the member list stored on a deleted group, so bob is not
+            # added back.
             assert directory.members("staff") == {"dana", "ida"}
     if then == "upgraded again":
         upgrade(bed, **RULES)

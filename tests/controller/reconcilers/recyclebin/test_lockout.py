@@ -1,4 +1,8 @@
-"""After the delay an entry gives no access, and holds up nothing but a username."""
+"""Tests accounts and groups in the recycle bin once their deletion delay has ended.
+
+Such an entry gives no access. An account still reserves its username, but its e-mail address and
+Secret can be reused, and so can the name of a group.
+"""
 
 import pytest
 
@@ -31,7 +35,7 @@ STAY = "is in the recycle bin of namespace team-a (cluster cluster-1) until 2030
 
 @pytest.fixture
 def bed():
-    """dana is in staff by her spec, and bob by hand."""
+    """Return a test bed with dana in staff through spec.groups, and bob added in lldap."""
     bed = bed_with_bin()
     bed.group("staff")
     bed.user("dana", groups=["staff"])
@@ -40,7 +44,7 @@ def bed():
     return bed
 
 
-def test_each_resync_undoes_what_was_done_to_a_group_by_hand(bed):
+def test_resync_reverts_manual_rename_and_new_members_of_group_in_recycle_bin(bed):
     directory = Directory(bed)
     renamed = f"recycle-bin-{directory.group_uuid('staff')}"
     lock_out(bed, GROUP, "staff")
@@ -57,7 +61,7 @@ def test_each_resync_undoes_what_was_done_to_a_group_by_hand(bed):
     assert directory.members("staff") == {"bob", "dana"}
 
 
-def test_a_paused_object_does_not_keep_a_locked_out_account_from_being_repaired(bed):
+def test_locked_out_account_is_removed_from_groups_again_despite_paused_object(bed):
     lock_out(bed, USER, "dana")
     bed.user("dana", annotations={PAUSED_ANNOTATION: "true"})
     Directory(bed).add("dana", "staff")
@@ -66,7 +70,7 @@ def test_a_paused_object_does_not_keep_a_locked_out_account_from_being_repaired(
 
 
 @pytest.mark.parametrize("has_dates", [True, False])
-def test_a_password_that_is_set_in_the_bin_is_revoked(has_dates):
+def test_password_set_on_account_in_recycle_bin_is_revoked(has_dates):
     bed = bed_with_bin()
     bed.lldap.hooks += [] if has_dates else [accounts.without_dates]
     bed.user("dana")
@@ -77,7 +81,7 @@ def test_a_password_that_is_set_in_the_bin_is_revoked(has_dates):
     assert bed.login("dana", HERS) == 401
 
 
-def test_the_attribute_is_put_back_after_the_lock_out_too(bed):
+def test_locked_out_account_is_still_deleted_after_recycle_bin_attribute_is_removed(bed):
     lock_out(bed, USER, "dana")
     with bed.lldap.database() as store:
         store.state.users.row("dana").attributes.pop(RECYCLE_BIN_ATTRIBUTE)
@@ -85,7 +89,7 @@ def test_the_attribute_is_put_back_after_the_lock_out_too(bed):
     assert not Directory(bed).has_user("dana")
 
 
-def test_members_that_do_not_fit_into_the_attribute_are_named(bed, monkeypatch):
+def test_warning_names_members_that_do_not_fit_into_recycle_bin_attribute(bed, monkeypatch):
     monkeypatch.setattr(recyclestate, "MAX_BYTES", 600)
     directory, names = Directory(bed), {"bob", *(f"guest{number}" for number in range(9))}
     for name in names - {"bob"}:
@@ -104,7 +108,7 @@ def test_members_that_do_not_fit_into_the_attribute_are_named(bed, monkeypatch):
     ("what", "email"),
     [("its e-mail address", "wiki@example.org"), ("that Secret", "2@example.org")],
 )
-def test_the_address_and_the_secret_of_an_account_are_free_after_the_delay(bed, what, email):
+def test_email_and_secret_of_deleted_user_are_reusable_after_deletion_delay(bed, what, email):
     bed.user("wiki", **generate("login"))
     bed.settle()
     bed.delete(USER, "wiki")
@@ -122,7 +126,7 @@ def test_the_address_and_the_secret_of_an_account_are_free_after_the_delay(bed, 
 
 @pytest.mark.parametrize("has_bin", [True, False])
 @pytest.mark.parametrize("order", ["rename first", "in the delay", "after the delay"])
-def test_a_group_is_renamed_to_the_name_of_a_deleted_one_and_keeps_its_own_members(has_bin, order):
+def test_group_renamed_to_name_of_deleted_group_keeps_its_own_members(has_bin, order):
     bed = bed_with_bin() if has_bin else Bed(deletion_delay_seconds=60)
     directory = Directory(bed)
     for name in ("admins", "new"):
@@ -145,7 +149,7 @@ def test_a_group_is_renamed_to_the_name_of_a_deleted_one_and_keeps_its_own_membe
     assert len(bed.operator.mirror.groups()) == 4
 
 
-def test_a_revert_after_the_name_was_given_away_waits_and_loses_nothing(bed):
+def test_group_restore_waits_while_name_is_taken_and_then_restores_all_members(bed):
     lock_out(bed, GROUP, "staff")
     bed.group("staff", "team-b")
     bed.settle()
@@ -159,7 +163,7 @@ def test_a_revert_after_the_name_was_given_away_waits_and_loses_nothing(bed):
 
 @pytest.fixture
 def vera():
-    """vera has a room, whose schema says Delete."""
+    """Return a test bed in which vera has the attribute `room`, whose deletionPolicy is Delete."""
     bed = bed_with_bin()
     bed.schema("room", deletionPolicy="Delete")
     bed.user("vera", attributes=accounts.attributes(room=["7"]))
@@ -171,7 +175,7 @@ def has_room(bed):
     return "user attribute room" in Directory(bed).dump()
 
 
-def test_a_schema_does_not_wait_for_an_account_that_is_past_its_delay(vera):
+def test_schema_deletion_does_not_wait_for_locked_out_account_in_recycle_bin(vera):
     lock_out(vera, USER, "vera")
     vera.delete(SCHEMA, "user-room")
     vera.settle()
@@ -180,7 +184,7 @@ def test_a_schema_does_not_wait_for_an_account_that_is_past_its_delay(vera):
 
 
 @pytest.mark.parametrize("back", ["nothing", "the schema", "the account"])
-def test_a_schema_goes_during_the_delay_and_its_attribute_when_the_delay_ends(vera, back):
+def test_attribute_of_deleted_schema_stays_until_deletion_delay_of_account_ends(vera, back):
     vera.delete(SCHEMA, "user-room")
     vera.delete(USER, "vera")
     vera.run(11)
@@ -198,7 +202,7 @@ def test_a_schema_goes_during_the_delay_and_its_attribute_when_the_delay_ends(ve
 
 
 @pytest.mark.parametrize("seconds", [10, 100], ids=["in the delay", "after it"])
-def test_objects_that_name_an_entry_say_where_it_is_and_how_it_comes_back(bed, seconds):
+def test_objects_referring_to_entry_in_recycle_bin_explain_how_to_restore(bed, seconds):
     bed.user("ida")
     bed.settle()
     bed.delete(GROUP, "staff")

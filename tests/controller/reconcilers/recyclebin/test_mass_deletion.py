@@ -1,4 +1,4 @@
-"""A mass deletion, or that of the last admin, stays in its delay until somebody decides."""
+"""Tests that a mass deletion, or deleting the last admin, is held until confirmed or reverted."""
 
 import datetime
 
@@ -55,7 +55,7 @@ def can_log_in(bed):
     return {name for name in PEOPLE if has_own_password(bed, name)}
 
 
-def test_a_hold_outlasts_the_period_a_restart_and_the_setting_and_a_revert_loses_nothing(bed):
+def test_held_mass_deletion_survives_restart_and_is_undone_by_reapplying_objects(bed):
     before = Directory(bed).kept()
     bed.delete(GROUP, "staff")
     delete(bed, *PEOPLE)
@@ -68,14 +68,18 @@ def test_a_hold_outlasts_the_period_a_restart_and_the_setting_and_a_revert_loses
     assert any("user ann can still log in" in each for each in warnings(bed, "DeletionHeld"))
     assert bed.operator.reconcilers.sweeper.bin.count_held() == 5
     bed.group("staff")
-    for name in PEOPLE:  # The last ones are no longer many.
+    # Restore the users one at a time. The last ones must stay held although their number is then
+    # too small for a mass deletion.
+    for name in PEOPLE:
         declare(bed, name)
         wait(bed, PAST_THE_DELAY)
     assert (in_bin(bed), Directory(bed).kept()) == ({}, before)
 
 
 @pytest.mark.parametrize(("seconds", "left"), [(140, set(PEOPLE)), (160, {"dan"})])
-def test_three_deletions_count_only_within_one_delay_even_across_restarts(bed, seconds, left):
+def test_deletions_are_held_only_when_within_one_deletion_delay_even_across_restarts(
+    bed, seconds, left
+):
     for name in PEOPLE[:3]:
         delete(bed, name)
         restart(bed)
@@ -85,7 +89,7 @@ def test_three_deletions_count_only_within_one_delay_even_across_restarts(bed, s
 
 
 @pytest.mark.parametrize("days_held", [3, 8])
-def test_a_confirmed_account_and_a_later_leaver_go_while_the_others_stay_held(bed, days_held):
+def test_confirmed_and_later_deletions_proceed_while_other_deletions_stay_held(bed, days_held):
     delete(bed, "ann", "ben", "cem")
     wait(bed, days_held * DAY)
     delete(bed, "dan")
@@ -98,7 +102,7 @@ def test_a_confirmed_account_and_a_later_leaver_go_while_the_others_stay_held(be
     assert in_bin(bed).keys() == held(bed) == {"ben", "cem"}
 
 
-def test_disabled_and_expires_at_are_never_held(bed):
+def test_disabled_and_expired_users_are_locked_out_despite_held_mass_deletion(bed):
     declare(bed, "ann", disabled=True)
     declare(bed, "ben", expiresAt=format_time(bed.clock.now() + datetime.timedelta(hours=1)))
     delete(bed, *PEOPLE)
@@ -109,7 +113,9 @@ def test_disabled_and_expires_at_are_never_held(bed):
 
 
 @pytest.mark.parametrize("is_reverted", [True, False], ids=["reverted", "confirmed"])
-def test_disabled_and_expired_accounts_stay_in_lldap_as_long_as_the_hold(bed, is_reverted):
+def test_disabled_and_expired_accounts_are_not_deleted_while_mass_deletion_is_held(
+    bed, is_reverted
+):
     declare(bed, "ann", disabled=True)
     declare(bed, "ben", expiresAt=format_time(bed.clock.now() + datetime.timedelta(hours=1)))
     uuid = Directory(bed).uuid("ann")
@@ -132,7 +138,7 @@ def test_disabled_and_expired_accounts_stay_in_lldap_as_long_as_the_hold(bed, is
 
 
 @pytest.mark.parametrize("is_purged", [True, False], ids=["purged", "no longer waited for"])
-def test_an_account_is_locked_out_but_stays_while_another_namespace_waits_for_it(bed, is_purged):
+def test_deleted_account_is_locked_out_but_kept_while_other_namespace_requests_name(bed, is_purged):
     uuid = Directory(bed).uuid("ann")
     declare(bed, "ann", namespace="apps", groups=[])
     delete(bed, "ann")
@@ -151,7 +157,7 @@ def test_an_account_is_locked_out_but_stays_while_another_namespace_waits_for_it
 
 
 @pytest.mark.parametrize("is_down", [False, True], ids=["", "while lldap is down"])
-def test_one_account_among_retained_ones_is_held(bed, is_down):
+def test_single_deletion_is_held_when_retained_users_are_deleted_at_same_time(bed, is_down):
     for name in PEOPLE[1:]:
         declare(bed, name, deletionPolicy="Retain")
     wait(bed)
@@ -164,7 +170,7 @@ def test_one_account_among_retained_ones_is_held(bed, is_down):
     assert (held(bed), can_log_in(bed)) == ({"ann"}, set(PEOPLE))
 
 
-def test_renamed_objects_do_not_hold_a_leaver_back(bed):
+def test_renamed_user_objects_do_not_count_toward_mass_deletion(bed):
     for name in PEOPLE[1:]:
         declare(bed, f"new-{name}", username=name, email=f"{name}@example.org")
     delete(bed, *PEOPLE)
@@ -173,7 +179,7 @@ def test_renamed_objects_do_not_hold_a_leaver_back(bed):
 
 
 @pytest.mark.parametrize(("deleted", "kept"), [(["ann"], set()), (["ann", "ben"], {"ann", "ben"})])
-def test_the_last_admins_are_held(bed, deleted, kept):
+def test_deletion_is_held_when_it_would_remove_last_admin(bed, deleted, kept):
     for name in ("ann", "ben"):
         declare(bed, name, groups=["lldap_admin"])
     wait(bed)
@@ -185,7 +191,7 @@ def test_the_last_admins_are_held(bed, deleted, kept):
 
 
 @pytest.mark.parametrize("spec", [{"disabled": True}, {}], ids=["disabled", "demoted"])
-def test_a_warning_says_when_the_last_admin_is_gone(bed, spec):
+def test_no_admin_left_warning_is_emitted_when_last_admin_is_disabled_or_demoted(bed, spec):
     declare(bed, "ann", groups=["lldap_admin"])
     wait(bed)
     declare(bed, "ann", **spec)
@@ -193,7 +199,7 @@ def test_a_warning_says_when_the_last_admin_is_gone(bed, spec):
     assert len(warnings(bed, "NoAdminLeft")) == 1
 
 
-def test_a_namesake_does_not_get_a_held_account(bed):
+def test_user_with_same_name_and_other_email_cannot_adopt_account_in_held_deletion(bed):
     delete(bed, *PEOPLE)
     wait(bed, PAST_THE_DELAY)
     declare(bed, "ann", email="another@example.org", groups=["lldap_admin"])
@@ -203,7 +209,7 @@ def test_a_namesake_does_not_get_a_held_account(bed):
     assert groups_of(bed, "ann") == {"staff"}
 
 
-def test_namesakes_in_a_wrong_namespace_are_no_renames(bed):
+def test_mass_deletion_is_held_although_other_namespace_declares_same_usernames(bed):
     for name in PEOPLE:
         declare(bed, name, namespace="apps")
     bed.settle()
@@ -213,7 +219,7 @@ def test_namesakes_in_a_wrong_namespace_are_no_renames(bed):
     assert held(bed) == can_log_in(bed) == set(PEOPLE)
 
 
-def test_retained_accounts_count_after_a_restart_and_deletions_names_them(bed):
+def test_retained_accounts_count_toward_mass_deletion_after_restart(bed):
     for name in ("ben", "cem"):
         declare(bed, name, deletionPolicy="Retain")
     delete(bed, "ben", "cem")
@@ -227,7 +233,7 @@ def test_retained_accounts_count_after_a_restart_and_deletions_names_them(bed):
     assert "retained: ben, cem." in said
 
 
-def test_an_application_counts_although_its_built_in_groups_object_went_first(bed):
+def test_retained_user_counts_toward_mass_deletion_after_its_group_object_is_deleted(bed):
     readers = "default--lldap-strict-readonly"
     bed.merge(GROUP, readers, {"spec": {"allowedNamespaces": ["auth"]}})
     declare(bed, "app", namespace="auth", groups=["lldap_strict_readonly"], deletionPolicy="Retain")
@@ -239,7 +245,7 @@ def test_an_application_counts_although_its_built_in_groups_object_went_first(be
     assert held(bed) == {"ann", "ben"}
 
 
-def test_retained_groups_count(bed):
+def test_retained_groups_count_toward_mass_deletion(bed):
     for name in ("club", "choir"):
         Directory(bed).make_group(name)
         bed.group(name)
@@ -251,7 +257,7 @@ def test_retained_groups_count(bed):
 
 
 @pytest.mark.parametrize("first", [0, 1], ids=["user first", "membership first"])
-def test_the_last_admin_is_held_if_her_membership_goes_with_her_but_a_leaver_is_not(bed, first):
+def test_deletion_of_last_admin_is_held_when_admin_membership_is_deleted_as_well(bed, first):
     bed.membership("ann", "lldap_admin")
     wait(bed)
     objects = [(USER, "ann"), ("LldapMembership", "ann-lldap-admin")]
@@ -263,7 +269,7 @@ def test_the_last_admin_is_held_if_her_membership_goes_with_her_but_a_leaver_is_
     assert (held(bed), can_log_in(bed)) == ({"ann"}, {"ann", "cem", "dan"})
 
 
-def test_deletions_names_what_another_cluster_holds(bed):
+def test_deletions_command_names_deletions_held_by_other_cluster(bed):
     delete(bed, "ann", "ben", "cem")
     rebuild_cluster(bed, cluster="new")
     environ = docsetups.ONE_ADMIN | settings_of(bed) | {"LLDAP_CLUSTER_ID": "new"}
@@ -274,7 +280,7 @@ def test_deletions_names_what_another_cluster_holds(bed):
     assert can_log_in(bed) == set(PEOPLE)
 
 
-def test_only_built_in_groups_keep_members_when_their_object_comes_back_without_a_list(bed):
+def test_group_restored_without_allowed_namespaces_loses_members_of_other_namespace(bed):
     bed.group("wiki", allowedNamespaces=["auth"])
     declare(bed, "app", namespace="auth", groups=["wiki"])
     wait(bed)

@@ -1,4 +1,4 @@
-"""With the setup for one admin, the namespace `people` is deleted by mistake and applied again."""
+"""Tests deleting the namespace `people` by mistake, in the setup for a single admin."""
 
 import pytest
 
@@ -19,7 +19,11 @@ def create_namespace(bed):
 
 
 def apply_people(bed, adopted):
-    """alice, bob and family were in lldap before. alice and carol are admins."""
+    """Create the namespace `people` and apply all of its objects.
+
+    alice, bob and the group family already exist in lldap, and `adopted` holds extra spec fields
+    for them. alice and carol are admins.
+    """
     create_namespace(bed)
     bed.schema("room", deletionPolicy="Delete")
     bed.group("family", **adopted)
@@ -65,7 +69,7 @@ def everything(bed):
 
 @pytest.mark.parametrize("adopted", [{}, {"deletionPolicy": "Delete"}], ids=["export", "Delete"])
 @pytest.mark.parametrize("seconds", [200, 3600], ids=["within the delay", "after the delay"])
-def test_applying_it_again_gives_everything_back(seconds, adopted):
+def test_reapplying_deleted_namespace_restores_accounts_attributes_and_groups(seconds, adopted):
     bed = move_in(adopted)
     before = everything(bed)
 
@@ -81,14 +85,15 @@ def test_applying_it_again_gives_everything_back(seconds, adopted):
     assert {bed.ready(USER, name) for name in bed.names(USER, "people")} == {VERIFIED}
     assert bed.login("alice", "alice's own password") == 200
     assert bed.login("wiki", password_in(bed, "wiki")) == 200
-    # The lock-out has replaced the password of an account that was to be deleted.
+    # After the deletion delay, the lock-out has replaced carol's own password. She then logs in
+    # with the newly generated password from her Secret.
     carols = HERS if seconds < 300 else password_in(bed, "carol-password")
     assert bed.login("carol", carols) == 200
     assert (bed.login("bob", "bob's own password") == 200) == (seconds < 300 or not adopted)
 
 
 @pytest.mark.parametrize("deleted", ["her object", "the namespace, which comes back without her"])
-def test_an_adopted_admin_whose_deletion_is_meant_is_locked_out(deleted):
+def test_adopted_admin_with_delete_policy_is_locked_out_when_not_reapplied(deleted):
     bed = move_in({"deletionPolicy": "Delete"})
     if deleted == "her object":
         bed.delete(USER, "alice")

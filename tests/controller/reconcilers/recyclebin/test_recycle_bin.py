@@ -1,4 +1,4 @@
-"""With LLDAP_RECYCLE_BIN_SECONDS, applying a deleted object again undoes its deletion."""
+"""Tests that reapplying a deleted object undoes the deletion with LLDAP_RECYCLE_BIN_SECONDS set."""
 
 import pytest
 
@@ -16,7 +16,10 @@ def bed(installed_bed):
 
 @pytest.fixture
 def directory(bed):
-    """dana has her own password, is in staff by her spec, and in book-club by hand."""
+    """Enable the recycle bin, create dana with her own password, and return the directory.
+
+    dana is in staff through spec.groups, and was added to book-club directly in lldap.
+    """
     bed.start(settings={"deletion_delay_seconds": DELAY, "recycle_bin_seconds": BIN})
     directory = make_groups(bed, "staff")
     directory.make_group("book-club")
@@ -42,7 +45,7 @@ def restart(bed):
     bed.start(settings={"deletion_delay_seconds": DELAY, "recycle_bin_seconds": BIN})
 
 
-def test_during_the_delay_nothing_changes_and_a_revert_restores_everything(bed, directory):
+def test_user_and_group_reapplied_within_deletion_delay_stay_unchanged(bed, directory):
     before = directory.kept()
     remove(bed, "LldapUser", "dana")
     remove(bed, "LldapGroup", "staff")
@@ -57,7 +60,9 @@ def test_during_the_delay_nothing_changes_and_a_revert_restores_everything(bed, 
     assert len(set(warnings(bed, "Restored"))) == 2
 
 
-def test_after_the_delay_an_account_is_disabled_and_comes_back_with_its_groups(bed, directory):
+def test_account_is_locked_out_after_deletion_delay_and_restored_with_ordinary_groups(
+    bed, directory
+):
     uuid = directory.uuid("dana")
     bed.merge(
         "LldapGroup", "default--lldap-admin", {"spec": {"allowedNamespaces": ["team-a"]}}, VIRTUAL
@@ -83,7 +88,7 @@ def test_after_the_delay_an_account_is_disabled_and_comes_back_with_its_groups(b
     assert "not put back into lldap_admin" in warnings(bed, "NotRestored")[0]
 
 
-def test_after_the_delay_a_group_is_emptied_and_comes_back_with_its_members(bed, directory):
+def test_group_is_emptied_after_deletion_delay_and_restored_with_members(bed, directory):
     uuid = directory.group_uuid("staff")
     directory.make_user("bob", "staff")
     remove(bed, "LldapGroup", "staff")
@@ -99,7 +104,9 @@ def test_after_the_delay_a_group_is_emptied_and_comes_back_with_its_members(bed,
 
 
 @pytest.mark.parametrize("restored", [True, False])
-def test_a_generated_secret_goes_with_its_password(bed, directory, restored):
+def test_generated_secret_is_deleted_at_lock_out_and_regenerated_on_restore(
+    bed, directory, restored
+):
     joins(bed, "wiki", [], **generate("wiki"))
     old = password_in(bed, "wiki")
     remove(bed, "LldapUser", "wiki")
@@ -113,7 +120,7 @@ def test_a_generated_secret_goes_with_its_password(bed, directory, restored):
         assert (bed.login("wiki", old), bed.login("wiki", password_in(bed, "wiki"))) == (401, 200)
 
 
-def test_another_namespace_gets_a_group_name_and_keeps_an_account_from_expiring(bed, directory):
+def test_other_namespace_can_reuse_group_name_but_not_username_in_recycle_bin(bed, directory):
     uuids = directory.uuid("dana"), directory.group_uuid("staff")
     remove(bed, "LldapUser", "dana")
     remove(bed, "LldapGroup", "staff")
@@ -134,7 +141,7 @@ def test_another_namespace_gets_a_group_name_and_keeps_an_account_from_expiring(
     assert directory.members("staff") == set()
 
 
-def test_the_named_successor_restores_it_after_the_namespace_is_gone(bed, directory):
+def test_named_successor_restores_account_after_namespace_is_deleted(bed, directory):
     uuid = directory.uuid("dana")
     bed.annotate("LldapUser", "dana", "successor", "team-b/dana")
     remove(bed, "LldapUser", "dana")
@@ -146,7 +153,7 @@ def test_the_named_successor_restores_it_after_the_namespace_is_gone(bed, direct
     assert (status["uuid"], status["origin"], status.get("takenFrom")) == (uuid, "Created", None)
 
 
-def test_a_dry_run_names_the_move_and_the_restore(bed, directory):
+def test_dry_run_reports_move_to_recycle_bin_and_restore(bed, directory):
     bed.annotate("LldapUser", "dana", "dry-run")
     bed.delete("LldapUser", "dana")
     bed.until(lambda: "move user dana to the recycle bin" in bed.message("LldapUser", "dana"))

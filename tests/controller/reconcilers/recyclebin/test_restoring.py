@@ -1,4 +1,8 @@
-"""A restore ends as if the object had been edited, and is only for the same person."""
+"""Tests restoring accounts and groups from the recycle bin.
+
+A restore has the same result as editing the object would have had. After the deletion delay, an
+account is normally restored only for an LldapUser with the same e-mail address.
+"""
 
 import itertools
 
@@ -45,7 +49,7 @@ def retain_membership(bed, group="staff"):
 
 
 @pytest.mark.parametrize("is_late", [False, True])
-def test_what_the_new_manifest_lacks_is_removed_and_what_people_set_stays(bed, is_late):
+def test_restore_removes_attributes_missing_from_new_spec_and_keeps_manual_ones(bed, is_late):
     directory = Directory(bed)
     for name in ("key", "room", "phone"):
         bed.schema(name)
@@ -66,7 +70,7 @@ def test_what_the_new_manifest_lacks_is_removed_and_what_people_set_stays(bed, i
     assert "they were removed: key" in warnings(bed, "Restored")[0]
 
 
-def test_a_group_loses_the_number_that_its_new_manifest_lacks(bed):
+def test_restored_group_loses_attribute_missing_from_new_spec(bed):
     bed.schema("gidnumber", "Group", "Integer")
     bed.group("staff", attributes=accounts.attributes(gidnumber=["5000"]))
     bed.settle()
@@ -82,7 +86,7 @@ def test_a_group_loses_the_number_that_its_new_manifest_lacks(bed):
     ("deleted", "restored"),
     list(itertools.product(itertools.permutations((USER, GROUP)), repeat=2)),
 )
-def test_a_membership_without_a_manifest_comes_back_with_the_second_of_its_ends(
+def test_undeclared_membership_returns_once_both_user_and_group_are_restored(
     bed, how, deleted, restored
 ):
     if how == "retained":
@@ -99,7 +103,7 @@ def test_a_membership_without_a_manifest_comes_back_with_the_second_of_its_ends(
 
 
 @pytest.mark.parametrize("closed", ["while in the bin", "after the restore"])
-def test_a_restore_does_not_take_a_retained_member_out_of_the_reach_of_the_group(bed, closed):
+def test_restored_user_loses_retained_group_that_no_longer_allows_namespace(bed, closed):
     bed.group("shared", "team-b", allowedNamespaces=["team-a"])
     retain_membership(bed, "shared")
     lock_out(bed, USER, "dana")
@@ -115,7 +119,7 @@ def test_a_restore_does_not_take_a_retained_member_out_of_the_reach_of_the_group
 
 
 @pytest.mark.parametrize("disabled", ["before the deletion", "by the restore"])
-def test_the_groups_that_a_disabled_account_lost_stay_in_its_status(bed, disabled):
+def test_restored_user_lists_groups_lost_by_disabling_in_status(bed, disabled):
     Directory(bed).make_group("finance", "dana")
     resync(bed)
     bed.user("dana", disabled=disabled == "before the deletion")
@@ -128,7 +132,7 @@ def test_the_groups_that_a_disabled_account_lost_stay_in_its_status(bed, disable
     )
 
 
-def test_a_group_does_not_get_a_member_back_who_was_disabled_meanwhile(bed):
+def test_restored_group_omits_member_who_was_disabled_meanwhile(bed):
     Directory(bed).add("dana", "staff")
     Directory(bed).make_user("bob", "staff")
     lock_out(bed, GROUP, "staff")
@@ -144,7 +148,7 @@ def test_a_group_does_not_get_a_member_back_who_was_disabled_meanwhile(bed):
     assert warnings(bed, "NotRestored")[0].endswith("without the members dana")
 
 
-def test_a_dry_run_names_every_group_that_comes_back(bed):
+def test_dry_run_of_user_restore_names_each_returning_group_once(bed):
     bed.group("payroll")
     bed.group("erp", includeGroups=["payroll"])
     bed.settle()
@@ -160,7 +164,7 @@ def test_a_dry_run_names_every_group_that_comes_back(bed):
     assert [said.count(f"add dana to {name}") for name in groups_of(bed, "dana")] == [1, 1, 1]
 
 
-def test_a_dry_run_names_a_member_once_that_is_both_remembered_and_included(bed):
+def test_dry_run_of_group_restore_names_returning_member_once(bed):
     bed.group("erp")
     bed.settle()
     Directory(bed).add("dana", "erp")
@@ -172,7 +176,7 @@ def test_a_dry_run_names_a_member_once_that_is_both_remembered_and_included(bed)
     assert "rename to erp; add dana to erp. " in bed.message("LldapGroup", "erp")
 
 
-# --- the same name is not always the same person -------------------------------------------------
+# --- a new person with the same username ---------------------------------------------------------
 
 
 def leave(bed, how):
@@ -188,7 +192,7 @@ def leave(bed, how):
 @pytest.mark.parametrize(
     "how", ["in the bin", "disabled, in the bin", "retained", "disabled, retained"]
 )
-def test_another_address_does_not_get_the_account_and_the_old_one_does(bed, how):
+def test_deleted_account_is_restored_only_with_its_old_email_address(bed, how):
     directory = Directory(bed)
     leave(bed, how)
     before = directory.kept()
@@ -207,7 +211,7 @@ def test_another_address_does_not_get_the_account_and_the_old_one_does(bed, how)
     assert directory.uuid("dana") == before["user dana"][0]["uuid"]
 
 
-def test_after_a_purge_the_new_person_has_nothing_of_the_old_one(bed):
+def test_user_created_after_purge_gets_new_account_without_old_groups(bed):
     uuid = Directory(bed).uuid("dana")
     leave(bed, "in the bin")
     bed.user("dana", email=NEW)
@@ -218,7 +222,7 @@ def test_after_a_purge_the_new_person_has_nothing_of_the_old_one(bed):
     assert Directory(bed).uuid("dana") != uuid
 
 
-def test_a_new_person_does_not_hold_back_an_overdue_lock_out(bed):
+def test_overdue_lock_out_proceeds_despite_new_user_with_other_email(bed):
     bed.delete(USER, "dana")
     bed.settle()
     bed.clock.advance(100)
@@ -229,7 +233,7 @@ def test_a_new_person_does_not_hold_back_an_overdue_lock_out(bed):
 
 
 @pytest.mark.parametrize("way", ["within the delay", "successor", "invitation"])
-def test_these_ways_change_the_address_at_once(bed, way):
+def test_restore_accepts_new_email_within_deletion_delay_or_for_named_successor(bed, way):
     uuid = Directory(bed).uuid("dana")
     bed.user("dana", deletionPolicy="Retain" if way == "invitation" else "Delete")
     if way != "within the delay":
@@ -245,7 +249,7 @@ def test_these_ways_change_the_address_at_once(bed, way):
 # --- older databases, other clusters and purge ---------------------------------------------------
 
 
-def test_an_overdue_entry_in_a_restored_database_gets_a_new_period(bed):
+def test_overdue_entry_gets_new_recycle_bin_period_after_database_restore(bed):
     lock_out(bed, USER, "dana")
     backup = bed.lldap.snapshot()
     pass_the_period(bed)
@@ -258,7 +262,7 @@ def test_an_overdue_entry_in_a_restored_database_gets_a_new_period(bed):
     assert not Directory(bed).has_user("dana")
 
 
-def test_a_restored_database_does_not_take_a_renamed_group_from_its_object(bed):
+def test_renamed_group_keeps_name_and_members_after_database_restore(bed):
     Directory(bed).make_user("bob", "staff")
     lock_out(bed, GROUP, "staff")
     backup = bed.lldap.snapshot()
@@ -271,7 +275,7 @@ def test_a_restored_database_does_not_take_a_renamed_group_from_its_object(bed):
     assert (bed.ready(GROUP, "staff"), groups_of(bed, "bob")) == (VERIFIED, {"crew"})
 
 
-def test_a_database_from_before_the_deletion_gives_no_access_back(bed):
+def test_deleted_user_and_group_are_locked_out_again_after_database_restore(bed):
     Directory(bed).make_user("bob", "staff")
     bed.lldap.set_password("dana", "a password of her own")
     backup = bed.lldap.snapshot()
@@ -283,7 +287,7 @@ def test_a_database_from_before_the_deletion_gives_no_access_back(bed):
     assert len(warnings(bed, "MarkRestored")) == 2
 
 
-def test_the_entries_of_a_dead_cluster_outlast_the_setting(bed):
+def test_entries_of_dead_cluster_still_expire_after_dead_clusters_setting_is_removed(bed):
     lock_out(bed, USER, "dana")
     bed.start(settings={"cluster": "cluster-2", "dead_clusters": frozenset({CLUSTER})})
     bed.settle()
@@ -292,7 +296,7 @@ def test_the_entries_of_a_dead_cluster_outlast_the_setting(bed):
     assert not Directory(bed).has_user("dana")
 
 
-def test_a_second_cluster_says_whose_entry_it_is(bed):
+def test_second_cluster_names_owning_cluster_of_recycle_bin_entry_and_refuses_purge(bed):
     lock_out(bed, USER, "dana")
     other = beds.SecondOperatorBed(bed, "second", api=Bed(seed=2), cluster="cluster-2")
     other.user("dana")
@@ -305,7 +309,7 @@ def test_a_second_cluster_says_whose_entry_it_is(bed):
     assert "`kubectl lldap doctor` says what to set" in other.message(USER, "dana")
 
 
-def test_the_advice_for_another_namespace_keeps_the_account(bed):
+def test_following_conflict_advice_moves_deleted_account_to_other_namespace(bed):
     uuid = Directory(bed).uuid("dana")
     bed.user("dana", "team-b")
     lock_out(bed, USER, "dana")
@@ -318,7 +322,7 @@ def test_the_advice_for_another_namespace_keeps_the_account(bed):
     assert (bed.ready(USER, "dana", "team-b"), Directory(bed).uuid("dana")) == (VERIFIED, uuid)
 
 
-def test_purge_leaves_an_entry_whose_paused_object_is_back(bed):
+def test_purge_refuses_entry_whose_object_was_reapplied_paused(bed):
     lock_out(bed, USER, "dana")
     bed.user("dana", annotations={PAUSED_ANNOTATION: "true"})
     code, said = purge(bed, user="dana")

@@ -1,4 +1,4 @@
-"""What holds the recycle bin back, and what does not."""
+"""Tests when the sweeper locks out and deletes recycle bin entries, and when it waits."""
 
 import datetime
 
@@ -20,7 +20,7 @@ OWN = "a password of her own"
 
 @pytest.fixture
 def bed():
-    """dana and staff are in the recycle bin, and the delay has just begun."""
+    """Return a test bed in which the deletion delay of dana and staff has just begun."""
     bed = Bed(deletion_delay_seconds=60, recycle_bin_seconds=1000)
     bed.group("staff")
     bed.user("dana", groups=["staff"])
@@ -45,7 +45,7 @@ def is_empty(bed):
     return not Directory(bed).has_user("dana") and len(bed.operator.mirror.groups()) == 3
 
 
-def test_what_is_in_the_bin_is_no_dead_mark_and_cannot_be_named(bed):
+def test_recycle_bin_entries_cannot_be_referenced_and_do_not_count_as_dead_owners(bed):
     bed.start(settings={"allow_unmanaged_references": True})
     bed.user("eve", "team-b", groups=["staff"])
     bed.run(5)
@@ -53,7 +53,7 @@ def test_what_is_in_the_bin_is_no_dead_mark_and_cannot_be_named(bed):
     assert bed.operator.ownership.count_dead_owners() == 0
 
 
-def test_entries_keep_their_times_when_the_bin_is_switched_off(bed):
+def test_entries_keep_their_deadlines_when_recycle_bin_is_switched_off(bed):
     bed.start(settings={"deletion_delay_seconds": 0, "recycle_bin_seconds": 0})
     bed.run(50, step=50)
     assert is_untouched(bed)
@@ -63,7 +63,7 @@ def test_entries_keep_their_times_when_the_bin_is_switched_off(bed):
     assert is_empty(bed)
 
 
-def test_a_revert_while_the_operator_is_down_wins_over_the_due_deletion(bed):
+def test_objects_reapplied_while_operator_is_down_cancel_overdue_deletion(bed):
     bed.user("dana", groups=["staff"])
     bed.group("staff")
     bed.clock.advance(5000)
@@ -73,7 +73,7 @@ def test_a_revert_while_the_operator_is_down_wins_over_the_due_deletion(bed):
     assert count_in_bin(bed) == 0
 
 
-def test_a_revert_that_the_informers_have_not_brought_holds_the_lock_out_back(bed):
+def test_lock_out_is_skipped_when_reapplied_object_is_not_yet_in_informer_cache(bed):
     bed.user("dana")
     bed.group("staff")
     bed.clock.advance(70)
@@ -82,7 +82,7 @@ def test_a_revert_that_the_informers_have_not_brought_holds_the_lock_out_back(be
     assert is_untouched(bed)
 
 
-def test_a_paused_object_holds_its_entry_until_it_is_deleted(bed):
+def test_paused_object_postpones_lock_out_and_deletion_until_object_is_deleted(bed):
     bed.user("dana", annotations={PAUSED_ANNOTATION: "true"})
     bed.run(2000, step=1000)
     assert bed.login("dana", OWN) == 200
@@ -92,7 +92,7 @@ def test_a_paused_object_holds_its_entry_until_it_is_deleted(bed):
 
 
 @pytest.mark.parametrize("server", ["whole seconds", "no dates"])
-def test_the_lock_out_is_confirmed_once_on_an_lldap_with_poor_dates(server):
+def test_lock_out_emits_one_event_when_password_dates_are_coarse_or_missing(server):
     bed = Bed(recycle_bin_seconds=2000, whole_seconds=server == "whole seconds")
     bed.lldap.hooks += [accounts.without_dates] * (server == "no dates")
     bed.user("dana")
@@ -103,14 +103,15 @@ def test_the_lock_out_is_confirmed_once_on_an_lldap_with_poor_dates(server):
     assert (bed.login("dana", OWN), bed.events.reasons().count("Disabled")) == (401, 1)
     bed.clear_logs()
     bed.run(1400, step=700)
-    # Without dates nothing shows a new password, so each resync replaces it.
+    # Without password dates the operator cannot detect a new password, so each resync replaces the
+    # password.
     assert set(bed.mutations()) == ({"/auth/opaque/register/finish"} if "no" in server else set())
     assert bed.events.reasons().count("Disabled") == 1
     bed.run(700, step=700)
     assert is_empty(bed)
 
 
-def test_access_through_a_group_ends_at_its_lock_out_and_comes_back_with_it():
+def test_parent_group_access_ends_after_deletion_delay_and_returns_on_group_restore():
     bed = Bed(deletion_delay_seconds=60, recycle_bin_seconds=1000)
     bed.group("team")
     bed.group("vpn", includeGroups=["team"])
@@ -126,7 +127,7 @@ def test_access_through_a_group_ends_at_its_lock_out_and_comes_back_with_it():
     assert groups_of(bed, "ana") == {"team", "vpn"}
 
 
-def test_the_rate_limit_covers_the_lock_out():
+def test_deletion_rate_limit_applies_to_lock_outs():
     bed, names = Bed(recycle_bin_seconds=1000), ["a", "b", "c"]
     bed.start(max_deletions_per_minute=2)
     for name in names:
@@ -140,7 +141,7 @@ def test_the_rate_limit_covers_the_lock_out():
     assert (bed.events.reasons().count("Disabled"), bed.operator.rate_limiter.waiting) == (3, 0)
 
 
-def test_an_expiry_within_the_delay_is_kept(bed):
+def test_deleted_user_is_locked_out_at_expires_at_within_deletion_delay(bed):
     soon = bed.clock.now() + datetime.timedelta(seconds=10)
     bed.user("temp", expiresAt=soon.isoformat())
     bed.settle()
@@ -149,7 +150,7 @@ def test_an_expiry_within_the_delay_is_kept(bed):
     assert Directory(bed).user("temp").columns["mail"].endswith("@disabled.invalid")
 
 
-def test_removing_the_attributes_from_ones_own_account_escapes_nothing(bed):
+def test_account_is_locked_out_although_owner_and_recycle_bin_attributes_were_removed(bed):
     with bed.lldap.database() as store:
         store.state.users.row("dana").attributes.pop(RECYCLE_BIN_ATTRIBUTE)
     Directory(bed).set_owner_attr("dana", None)
@@ -159,20 +160,20 @@ def test_removing_the_attributes_from_ones_own_account_escapes_nothing(bed):
     assert count_in_bin(bed) == 2
 
 
-def test_an_account_that_is_added_to_a_group_in_the_bin_is_taken_out_again(bed):
+def test_locked_out_account_is_removed_from_group_joined_in_lldap(bed):
     bed.run(62, step=31)
     Directory(bed).make_group("vpn", "dana")
     bed.run(700, step=350)
     assert groups_of(bed, "dana") == set()
 
 
-def test_an_account_that_became_an_admin_is_protected(bed):
+def test_account_made_admin_during_deletion_delay_is_not_locked_out(bed):
     Directory(bed).add("dana", "lldap_admin")
     bed.run(2000, step=1000)
     assert bed.login("dana", OWN) == 200
 
 
-def test_the_lock_out_follows_an_outage(bed):
+def test_lock_out_happens_after_lldap_outage_ends(bed):
     bed.lldap.hooks.append(refuse)
     bed.run(100, step=50)
     bed.lldap.hooks.clear()
@@ -180,7 +181,7 @@ def test_the_lock_out_follows_an_outage(bed):
     assert (bed.login("dana", OWN), groups_of(bed, "dana")) == (401, set())
 
 
-def test_a_lost_answer_does_not_lose_the_entry(bed):
+def test_deleted_user_is_locked_out_despite_lost_lldap_response(bed):
     bed.user("bob")
     bed.settle()
     bed.lldap.hooks.append(on("updateUser", lose_answer))
@@ -191,7 +192,7 @@ def test_a_lost_answer_does_not_lose_the_entry(bed):
     assert not warnings(bed, "LeftAlone")
 
 
-def test_without_permission_in_the_namespace_it_locks_out_and_does_not_delete(bed):
+def test_sweeper_locks_out_but_does_not_delete_without_permission_in_namespace(bed):
     denied = status_answer(403, "Forbidden")
     bed.api_transport.before = lambda call: denied if "/team-a/" in call.path else None
     bed.run(2000, step=500)
@@ -202,7 +203,7 @@ def test_without_permission_in_the_namespace_it_locks_out_and_does_not_delete(be
     assert is_empty(bed)
 
 
-def test_a_second_cluster_neither_sweeps_nor_restores(bed):
+def test_second_cluster_neither_locks_out_nor_restores_entries_of_first_cluster(bed):
     other = beds.SecondOperatorBed(bed, "second", api=Bed(seed=2), cluster="cluster-2")
     other.user("dana")
     beds.run(2000, other, step=1000)
@@ -210,14 +211,14 @@ def test_a_second_cluster_neither_sweeps_nor_restores(bed):
     assert is_untouched(bed)
 
 
-def test_an_uninstall_leaves_the_entries_as_they_are(bed):
+def test_deleting_crds_leaves_recycle_bin_entries_untouched(bed):
     for kind in KINDS:
         bed.admin.delete(f"/apis/apiextensions.k8s.io/v1/customresourcedefinitions/{kind.crd_name}")
     bed.run(2000, step=1000)
     assert is_untouched(bed)
 
 
-def test_release_takes_entries_out_of_the_bin_and_deletes_nothing(bed):
+def test_release_command_takes_entries_out_of_recycle_bin_and_deletes_nothing(bed):
     said = []
     release = Release(bed.admin, "default", "team-a", said.append)
     release.remove_owner_attributes(bed.operator.directory.client, CLUSTER)
@@ -227,7 +228,7 @@ def test_release_takes_entries_out_of_the_bin_and_deletes_nothing(bed):
     assert is_untouched(bed)
 
 
-def test_purge_deletes_one_entry_at_once_and_nothing_else(bed):
+def test_purge_deletes_only_named_recycle_bin_entry_immediately(bed):
     bed.user("wiki", **generate("wiki"))
     bed.user("bob")
     bed.run(62, step=31)

@@ -1,4 +1,4 @@
-"""The recycle bin, beside an admin who also works in lldap's web UI."""
+"""Tests the recycle bin while an admin also makes changes in lldap's web UI."""
 
 import pytest
 
@@ -24,7 +24,7 @@ def lock_out(bed, kind, name):
 
 
 @pytest.mark.parametrize("poll_seconds", [15, 0])
-def test_no_new_password_opens_an_account_in_the_bin_for_over_a_minute(bed, poll_seconds):
+def test_password_set_on_account_in_recycle_bin_is_revoked_within_one_minute(bed, poll_seconds):
     bed.start(settings=reconciler_settings(ONE_ADMIN), poll_seconds=poll_seconds)
     bed.user("ann")
     lock_out(bed, USER, "ann")
@@ -34,7 +34,7 @@ def test_no_new_password_opens_an_account_in_the_bin_for_over_a_minute(bed, poll
         assert bed.login("ann", "set in an open session") == 401
 
 
-def test_lock_outs_that_an_outage_holds_up_are_counted(bed):
+def test_lock_outs_delayed_by_lldap_outage_are_counted_as_pending(bed):
     for name in ("ann", "ben"):
         bed.user(name)
     wait(bed)
@@ -49,7 +49,7 @@ def test_lock_outs_that_an_outage_holds_up_are_counted(bed):
     assert count_pending_lock_outs(bed.operator.reconcilers.cache_view()) == 0
 
 
-def test_the_advice_of_restored_frees_the_name_of_an_adopted_account(bed):
+def test_following_advice_of_restored_event_frees_username_of_adopted_account(bed):
     Directory(bed).make_user("ann")
     Directory(bed).make_group("payroll", "ann")
     bed.user("ann", deletionPolicy="Delete")
@@ -66,7 +66,7 @@ def test_the_advice_of_restored_frees_the_name_of_an_adopted_account(bed):
     assert groups_of(bed, "ann") == set()
 
 
-def test_a_revert_after_first_aid_says_how_to_get_the_original_group(bed):
+def test_group_restore_advises_deleting_replacement_group_created_in_web_ui(bed):
     lldap = Directory(bed)
     bed.group("staff")
     bed.settle()
@@ -82,7 +82,7 @@ def test_a_revert_after_first_aid_says_how_to_get_the_original_group(bed):
     assert lldap.members("staff") == {"eve"}
 
 
-def test_a_dry_run_follows_a_group_from_the_web_ui(bed):
+def test_user_dry_run_updates_when_group_is_created_in_web_ui(bed):
     bed.user("ann", groups=["club"], annotations={DRY_RUN_ANNOTATION: "true"})
     wait(bed)
     Directory(bed).make_group("club")
