@@ -1,4 +1,8 @@
-"""What most tests of the controller begin with; a module that wants another bed has its own."""
+"""Provides the default `bed` and `directory` fixtures for the controller tests.
+
+`bed` runs the operator against a simulated API server and a simulated lldap. `directory` reads and
+edits that lldap directly. A module that needs another setup defines its own `bed` fixture.
+"""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""Objects of the four kinds for tests of the API."""
+"""Provides sample specs of the four custom resource kinds, and helpers for tests of the API."""
 
 from controller.api import (
     LLDAP_ATTRIBUTE_SCHEMA,

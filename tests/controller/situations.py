@@ -1,4 +1,7 @@
-"""How an object comes by each reason: every kind, every reason that it can have."""
+"""Provides scenarios that bring an object of each kind to each reason of its Ready condition.
+
+`SITUATIONS` maps a kind and a reason to a function that sets the scenario up and returns a `Stage`.
+"""
 
 from dataclasses import dataclass, replace
 
@@ -51,7 +54,7 @@ MAKING = {
 
 @dataclass
 class Stage:
-    """A bed with one object that something happens to."""
+    """A test bed, together with the kind, name and namespace of the object under test."""
 
     kind: Kind
     bed: Bed
@@ -60,11 +63,14 @@ class Stage:
 
     @property
     def obj(self):
-        """The object as it is now."""
+        """The object under test, freshly read from the API server."""
         return self.bed.get(self.kind.kind, self.name, self.namespace)
 
     def make(self, namespace="team-a", name="", **changes):
-        """Apply the object; `metadata` is among the changes of its spec."""
+        """Apply the object with `changes` merged into its default spec.
+
+        The keyword `metadata` is an exception. It sets the object's labels or annotations.
+        """
         metadata = changes.pop("metadata", {})
         self.name, self.namespace = name or NAMES[self.kind], namespace
         spec = {**SPECS[self.kind], **changes}
@@ -72,26 +78,27 @@ class Stage:
 
 
 def stage(kind, **options):
-    """A bed with what the object of that kind needs to be Ready."""
+    """Return a `Stage` that has everything an object of `kind` needs to become Ready."""
     bed = Bed(**options)
     if kind is MEMBERSHIP:
         bed.user("alice")
         bed.group("Team")
     else:
-        bed.user("bystander")  # so lldap has the attribute of the mark
+        # Creating any account makes the operator add the owner attribute to lldap's schema.
+        bed.user("bystander")
     bed.settle()
     return Stage(kind, bed)
 
 
 def made(on, **changes):
-    """Apply the object; the operator does what it can."""
+    """Apply the object, and run the operator until it is idle."""
     on.make(**changes)
     on.bed.settle()
     return on
 
 
 def just_made(kind):
-    """No operator has had a turn."""
+    """Apply the object without letting the operator reconcile it."""
     on = stage(kind)
     on.make()
     return on
@@ -113,7 +120,8 @@ def of_another_instance(kind):
     on = stage(kind)
     on.make(metadata={"labels": {INSTANCE_LABEL: "other"}})
     on.bed.forge(kind.kind, on.name, {"instance": "other"})
-    on.make()  # its label comes back to ours, and nobody released it
+    # The label selects this instance again, but the other instance has not released the object.
+    on.make()
     on.bed.run(1)
     return on
 
@@ -164,7 +172,7 @@ def broken_within(kind):
 
 
 def without_finalizers(kind):
-    """The API server fails at that one request, again and again."""
+    """Make every PATCH of the object fail, so that the operator cannot add its finalizer."""
     on = stage(kind)
 
     def fails(call):
@@ -200,11 +208,11 @@ def against_its_crd(kind):
     return on
 
 
-# --- what only some kinds meet ------------------------------------------------------------------
+# --- Scenarios that apply to only some kinds ------------------------------------------------------
 
 
 def gone_in_between(kind):
-    """It vanishes between a change and the look at it."""
+    """Delete the account or group in lldap right after the operator has updated it."""
     on = verified(kind)
     operation = {USER: "updateUser", GROUP: "updateGroup"}[kind]
 
@@ -227,7 +235,7 @@ def without_its_group(kind):
 
 
 def changed_back(kind):
-    """Lldap accepts a new name, and has the old name when it is read again."""
+    """Make lldap accept the renaming of a group but keep the old name."""
     on = verified(kind)
 
     def keeps_the_name(call, forward):
@@ -319,7 +327,10 @@ def in_use(kind):
 
 
 def with_secret(policy="Manage", **secret):
-    """A user whose Secret `pw` has these keys, or is not there."""
+    """Return a scenario in which an LldapUser takes its password from the Secret `pw`.
+
+    The keyword arguments are the Secret's keys and values. Without any, the Secret does not exist.
+    """
 
     def situation(kind):
         on = stage(kind)

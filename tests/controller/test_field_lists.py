@@ -1,4 +1,7 @@
-"""A new field of a spec must be put into each list of fields, or be left out here with a reason."""
+"""Tests that no spec field is forgotten in the operator's hand-written lists of fields.
+
+A new field must be added to each list, or be excluded here with a reason.
+"""
 
 import pytest
 
@@ -21,19 +24,21 @@ POLICIES = {
 IN_LLDAP = NAMES | PROFILE | SCHEMA | {"email", "attributes", "groups"}
 
 LISTS = {
-    # Left out: what changes only the object's own entry, or has an index of its own.
+    # Excluded are fields that change only the object's own lldap entry, or that have their own
+    # index for finding dependent objects.
     "wakes the objects that depend on it": (handlers._ACCESS_FIELDS, IN_LLDAP | POLICIES),
-    # Left out: what ends no access by itself or in time.
+    # Excluded are fields that do not revoke access, either immediately or at a set time.
     "is named when a pause holds it up": (
         config._HELD_BY_PAUSE,
         IN_LLDAP | POLICIES | {"allowedNamespaces", "includeGroups"},
     ),
-    # Left out: what the plan shows as a change in lldap.
+    # Excluded are fields that the `plan` command already shows as a change in lldap.
     "is shown by plan as a setting": (
         objectdiff._ACCESS + objectdiff._POLICIES,
         IN_LLDAP | {"disabled"},
     ),
-    # Left out: whatever may give control of a privileged account, and fields of other kinds.
+    # Excluded are fields that could give control of a privileged account, and fields of kinds other
+    # than LldapUser.
     "is harmless for a privileged account": (
         privileges._HARMLESS_FIELDS,
         (IN_LLDAP - PROFILE) | POLICIES | {"disabled", "exactMembers", "allowedNamespaces"},
@@ -42,6 +47,6 @@ LISTS = {
 
 
 @pytest.mark.parametrize("question", LISTS)
-def test_it_is_decided_for_every_field_whether_it(question):
+def test_every_spec_field_is_listed_or_explicitly_excluded_in_each_field_list(question):
     listed, left_out = LISTS[question]
     assert sorted([*listed, *left_out]) == sorted(FIELDS)

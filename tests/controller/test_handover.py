@@ -1,4 +1,4 @@
-"""Handing over: the holder goes and another object of the same target takes its place."""
+"""Tests the hand-over of an account or group from its owner to another object that names it."""
 
 import pytest
 
@@ -27,7 +27,11 @@ def spec(username, policy=""):
 
 
 def holder_and_heir(bed, policy="", heir_namespace="team-a"):
-    """alice is held by `first`, which is older; `second` waits for her. devs likewise."""
+    """Create two LldapUsers for the account alice and two LldapGroups for the group devs.
+
+    The older objects, named `first`, own the lldap entries. The objects named `second` report
+    Conflict.
+    """
     for namespace in {"team-a", heir_namespace}:
         bed.secret("pw", b"first-password", namespace)
     bed.apply("LldapUser", "first", spec("alice", policy))
@@ -49,7 +53,9 @@ def _policy(policy):
 
 @pytest.mark.parametrize("by_hand", [False, True])
 @pytest.mark.parametrize("policy", ["", "Delete", "Retain"])
-def test_in_the_same_namespace_the_account_stays_whatever_the_holder_says(policy, by_hand):
+def test_deleting_owner_hands_entry_to_successor_in_same_namespace_under_any_policy(
+    policy, by_hand
+):
     bed = Bed(adoption=Adoption.ALWAYS)
     directory = Directory(bed)
     if by_hand:
@@ -76,10 +82,11 @@ def test_in_the_same_namespace_the_account_stays_whatever_the_holder_says(policy
         assert bed.get(kind, "second")["status"]["origin"].lower() == origin
     # The account gets its new owner, and a password record that names the new object.
     assert sorted(bed.mutations()) == ["updateGroup", "updateUser", "updateUser"]
-    assert bed.events.reasons().count("HandedOver") == 4  # on both objects of both kinds
+    # The old and the new owner each get an event, for the account and for the group.
+    assert bed.events.reasons().count("HandedOver") == 4
 
 
-def test_an_unnamed_object_in_dry_run_is_no_heir():
+def test_deleting_owner_deletes_account_when_unnamed_successor_is_in_dry_run():
     bed = Bed()
     holder_and_heir(bed)
     bed.annotate("LldapUser", "second", DRY_RUN_ANNOTATION)
@@ -95,7 +102,9 @@ def test_an_unnamed_object_in_dry_run_is_no_heir():
     ("annotation", "named"),
     [(PAUSED_ANNOTATION, False), (PAUSED_ANNOTATION, True), (DRY_RUN_ANNOTATION, True)],
 )
-def test_a_deletion_waits_for_a_suspended_heir_and_names_it(annotation, named, then):
+def test_deletion_waits_for_paused_or_dry_run_successor_and_names_it_in_message(
+    annotation, named, then
+):
     bed, kinds = Bed(), ("LldapUser", "LldapGroup")
     directory = Directory(bed)
     holder_and_heir(bed)
@@ -120,7 +129,7 @@ def test_a_deletion_waits_for_a_suspended_heir_and_names_it(annotation, named, t
     assert "Deleted" not in bed.events.reasons() or then == "deleted"
 
 
-def test_an_heir_that_only_the_informer_still_knows_gets_nothing():
+def test_account_is_deleted_when_successor_exists_only_in_stale_informer_cache():
     bed = Bed()
     directory = Directory(bed)
     holder_and_heir(bed)
@@ -131,8 +140,10 @@ def test_an_heir_that_only_the_informer_still_knows_gets_nothing():
     stale = bed.operator.cache.get(LLDAP_USER, "team-a", "first")
     assert stale is not None
     held = {**bed.get("LldapUser", "first")}
-    for reflector in users.reflectors:  # the first event that comes through is the holder's
-        reflector._target.upsert(held)  # an order of events that no server promises
+    # Deliver the owner's deletion before the successor's, so that the informer cache still contains
+    # the deleted successor.
+    for reflector in users.reflectors:
+        reflector._target.upsert(held)
     for registration in users.registrations:
         registration.step()
     bed.operator.pool.try_step()
@@ -141,7 +152,7 @@ def test_an_heir_that_only_the_informer_still_knows_gets_nothing():
     assert not directory.has_user("alice")
 
 
-def test_an_unclear_answer_about_the_heir_is_waited_for():
+def test_deletion_waits_while_api_server_request_for_successor_fails():
     bed = Bed()
     directory = Directory(bed)
     holder_and_heir(bed)
@@ -162,7 +173,7 @@ def test_an_unclear_answer_about_the_heir_is_waited_for():
     assert bed.ready("LldapUser", "second") == ("True", "Verified")
 
 
-def test_a_holder_that_goes_to_another_instance_hands_over_too():
+def test_account_is_handed_to_successor_when_owner_moves_to_another_instance():
     bed = Bed()
     directory = Directory(bed)
     holder_and_heir(bed)
@@ -178,7 +189,7 @@ def test_a_holder_that_goes_to_another_instance_hands_over_too():
     assert directory.uuid("alice") == uuid
 
 
-def test_what_the_heir_does_not_declare_is_cleared(bed):
+def test_handover_clears_display_name_that_successor_spec_does_not_set(bed):
     bed.user("first", username="alice", displayName="Al")
     bed.settle()
     bed.user("second", username="alice", email="first@example.org")
@@ -189,8 +200,11 @@ def test_what_the_heir_does_not_declare_is_cleared(bed):
     assert account(bed) == {"user_id": "alice", "mail": "first@example.org"}
 
 
-def test_a_pass_that_does_not_know_yet_that_it_is_over_reports_nothing():
-    """Others write to an object that goes, too: the garbage collector with --cascade=foreground."""
+def test_extra_reconcile_of_deleted_owner_emits_no_left_alone_event_after_handover():
+    """A write by another client can enqueue an object while its deletion is being reconciled.
+
+    The garbage collector makes such a write for `kubectl delete --cascade=foreground`.
+    """
     bed = Bed()
     holder_and_heir(bed)
 

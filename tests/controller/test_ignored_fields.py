@@ -1,4 +1,4 @@
-"""A new field of a user must always have an effect, or get a warning where it has none."""
+"""Tests that each LldapUser field always has an effect, or causes a warning when it is ignored."""
 
 import pytest
 
@@ -13,7 +13,7 @@ ALWAYS_HEEDED = {
 
 
 @pytest.mark.parametrize("name", [field.name for field in LLDAP_USER.spec.fields])
-def test_no_field_is_ignored_silently(name):
+def test_every_user_spec_field_always_applies_or_has_an_ignored_field_warning(name):
     specs = [{name: "set", "passwordPolicy": policy} for policy in PasswordPolicy]
     is_warned_of = any(f"spec.{name}" in find_ignored_user_fields(spec) for spec in specs)
     assert is_warned_of != (name in ALWAYS_HEEDED), (

@@ -1,4 +1,4 @@
-"""A proxy or login portal answers in place of a server, and no message blames that server."""
+"""Tests error messages when a proxy or login portal responds instead of lldap or the API server."""
 
 import pytest
 
@@ -24,7 +24,7 @@ RESPONSES = [
 ]
 
 
-def test_objects_and_doctor_name_the_login_portal_and_operator_recovers_without_it(bed):
+def test_status_and_commands_report_login_portal_in_front_of_lldap(bed):
     bed.settle()
     bed.lldap.hooks.append(answer(Response(401, HTML, PAGE)))
     bed.user("alice")
@@ -43,7 +43,7 @@ def test_objects_and_doctor_name_the_login_portal_and_operator_recovers_without_
     bed.until(lambda: bed.ready("LldapUser", "alice") == ("True", "Verified"), seconds=10)
 
 
-def test_message_names_the_proxy_before_lldap_for_the_login_and_for_graphql(bed):
+def test_login_and_graphql_errors_blame_proxy_when_response_is_not_from_lldap(bed):
     bed.settle()
     client, session = bed.operator.directory.client, bed.operator._parts.session
     for status, body in [*RESPONSES, (404, b"404 page not found\n")]:
@@ -64,13 +64,13 @@ def test_message_names_the_proxy_before_lldap_for_the_login_and_for_graphql(bed)
         ("users", b"Unsupported JWT algorithm: 'Hs256'", Forbidden),
     ],
 )
-def test_401_of_lldap_itself_is_not_blamed_on_a_proxy(operation, body, kind):
+def test_401_from_lldap_itself_is_not_blamed_on_a_proxy(operation, body, kind):
     error = http_error(Asked(operation), Answer(401, "text/plain", body))
     assert type(error) is kind
     assert BEFORE_LLDAP not in explain(error).message
 
 
-def test_web_ui_at_a_wrong_path_is_not_blamed_on_a_proxy(bed):
+def test_doctor_advises_checking_url_path_when_lldap_returns_its_web_ui(bed):
     page = b"<!doctype html><head><title>LLDAP Administration</title>"
     bed.lldap.hooks.append(answer(Response(200, HTML, page)))
     said = " ".join(run_on(bed, "doctor", "--timeout=0.01").said.split())
@@ -85,7 +85,7 @@ def failure_of(status, body):
 
 
 @pytest.mark.parametrize(("status", "body"), RESPONSES)
-def test_message_names_the_proxy_before_the_api_server(status, body):
+def test_api_error_blames_proxy_when_response_is_not_from_api_server(status, body):
     known = explain(failure_of(status, body))
     assert known.reason == "KubernetesUnavailable"
     assert known.message.startswith(f"GET /x: {BEFORE_THE_API}")
@@ -100,7 +100,7 @@ def test_message_names_the_proxy_before_the_api_server(status, body):
         (403, b'{"kind": "Status", "reason": "Forbidden"}', StatusKind.FORBIDDEN),
     ],
 )
-def test_refusal_of_the_api_server_itself_is_not_blamed_on_a_proxy(status, body, kind):
+def test_error_from_api_server_itself_is_not_blamed_on_a_proxy(status, body, kind):
     error = failure_of(status, body)
     assert error.kind is kind
     assert BEFORE_THE_API not in explain(error).message

@@ -1,6 +1,7 @@
-"""What a status that is not taken must not lead to: nothing that somebody else set is touched.
+"""Tests that a failed status write does not make the operator overwrite manual changes in lldap.
 
-An object has no right to what a pass had only begun, or to what it had before it was another's.
+An object must not manage a field that an interrupted reconcile never wrote, or that the object
+managed only before it moved to another instance.
 """
 
 import pytest
@@ -28,7 +29,7 @@ FAILED = status_answer(500, "InternalError")
 
 
 def overtaken(bed, edit):
-    """Somebody edits right before the operator's first status write: a true 409."""
+    """Call `edit` just before the operator's next status write, causing a real 409 conflict."""
     done = []
 
     def edited(call):
@@ -40,15 +41,15 @@ def overtaken(bed, edit):
 
 
 def seen(bed):
-    """The operator learns of what was done by hand."""
+    """Make the operator reread lldap, so that it notices manual changes."""
     bed.operator.directory.refresh()
     bed.settle()
 
 
-# --- what was recorded first and never sent ------------------------------------------------------
+# --- Changes that were planned but never sent to lldap --------------------------------------------
 
 
-def test_a_field_that_was_never_sent_is_not_cleared_when_the_edit_is_undone():
+def test_manual_first_name_is_kept_when_spec_edit_is_reverted_before_status_write():
     bed = Bed()
     bed.user("alice")
     bed.run(5)
@@ -60,7 +61,7 @@ def test_a_field_that_was_never_sent_is_not_cleared_when_the_edit_is_undone():
     assert account(bed)["first_name"] == ["By hand"]
 
 
-def test_the_name_of_an_adopted_person_stays():
+def test_adopted_account_keeps_display_name_when_spec_edit_is_reverted_mid_reconcile():
     bed = Bed()
     Directory(bed).make_user("alice")
     seen(bed)
@@ -71,11 +72,14 @@ def test_the_name_of_an_adopted_person_stays():
     assert account(bed)["display_name"] == "alice's name"
 
 
-# --- what the object made before it was another instance's ---------------------------------------
+# --- Objects that move to another instance and back -----------------------------------------------
 
 
 def released(**rules):
-    """Alice's object went to another instance; one status was refused, one answer lost."""
+    """Return a bed in which the LldapUser alice has moved to another instance.
+
+    Status writes fail before the move, and their responses are lost during the move.
+    """
     bed = Bed(**rules)
     bed.user("alice")
     bed.run(5)
@@ -97,7 +101,7 @@ def released(**rules):
     return bed
 
 
-def test_a_released_account_is_taken_back_only_by_its_note_of_the_former_owner():
+def test_released_account_is_reclaimed_only_if_former_owner_attribute_is_present():
     bed = released(adoption=Adoption.NEVER)
     relabel(bed, "alice", "default")
     bed.run(60)
@@ -111,7 +115,7 @@ def test_a_released_account_is_taken_back_only_by_its_note_of_the_former_owner()
     assert Directory(bed).owner_attr("alice") is None
 
 
-def test_what_was_set_by_hand_while_the_object_was_anothers_stays():
+def test_manual_first_name_is_kept_when_user_returns_from_another_instance():
     bed = Bed()
     refuse_statuses(bed, FAILED)
     bed.user("alice", firstName="X")
@@ -126,27 +130,29 @@ def test_what_was_set_by_hand_while_the_object_was_anothers_stays():
     assert account(bed)["first_name"] == ["By hand"]
 
 
-# --- a password ----------------------------------------------------------------------------------
+# --- Passwords ------------------------------------------------------------------------------------
 
 
-def test_a_mistake_that_is_undone_registers_no_password():
+def test_no_password_is_set_when_manage_policy_is_reverted_before_status_write():
     bed = Bed()
-    bed.user("alice")  # Ignore
+    # The passwordPolicy is Ignore at first.
+    bed.user("alice")
     bed.secret("pw", FIRST)
     bed.run(5)
     bed.lldap.set_password("alice", "a password of her own")
     initial = {"passwordPolicy": "InitialOnly", "passwordSecretRef": reference()}
     overtaken(bed, lambda: bed.user("alice", **initial))
-    with_password(bed, passwordSecretRef=reference("missing"))  # Manage, for a moment
+    # The passwordPolicy is Manage only until the operator's next status write.
+    with_password(bed, passwordSecretRef=reference("missing"))
     bed.run(60)
     assert registrations(bed) == 0
 
 
-# --- an account that is found gone ---------------------------------------------------------------
+# --- Accounts that were deleted in lldap ----------------------------------------------------------
 
 
 @pytest.mark.parametrize("policy", ["Ignore", "Manage", "InitialOnly"])
-def test_an_account_that_is_found_gone_is_made_in_one_pass(policy):
+def test_recreating_deleted_account_needs_at_most_two_status_writes(policy):
     bed = Bed()
     settled_user(bed, policy=policy)
     bed.run(5)
@@ -154,12 +160,13 @@ def test_an_account_that_is_found_gone_is_made_in_one_pass(policy):
     Directory(bed).delete_user("alice")
     with_password(bed, policy=policy, displayName="N")
     bed.settle()
-    assert status_writes(bed) == (1 if policy == "Ignore" else 2)  # One precedes the password.
+    # If there is a password to set, the operator writes the status once more beforehand.
+    assert status_writes(bed) == (1 if policy == "Ignore" else 2)
     assert proofs(bed) <= 1
 
 
 def goes_after(bed, operation, times):
-    """Somebody deletes alice whenever the operator has made such a call."""
+    """Delete the account alice after each of the next `times` lldap calls of `operation`."""
     left = iter(range(times))
 
     def hook(call, forward):
@@ -171,10 +178,11 @@ def goes_after(bed, operation, times):
     bed.lldap.hooks.append(hook)
 
 
-def test_a_pass_that_finds_its_account_gone_waits_before_the_next():
+def test_account_that_keeps_being_deleted_is_not_recreated_in_a_hot_loop():
     bed = Bed()
     bed.secret("pw", FIRST)
     goes_after(bed, "register/finish", 50)
     with_password(bed)
-    bed.settle()  # time does not move
+    # The clock stands still, so only retries without a delay can run.
+    bed.settle()
     assert bed.mutations().count("createUser") < 5

@@ -1,4 +1,4 @@
-"""The order in which things start and end, whose threads they are, and what a dead one means."""
+"""Tests the manager's startup and shutdown order, health probes and handling of crashed threads."""
 
 import threading
 import time
@@ -25,7 +25,7 @@ from tests.support.realbed import ShiftedClock
 
 
 class Election(NoElection):
-    """Leads as soon as `lead` is set, and notes when it gives the Lease back."""
+    """A fake leader election that wins once `lead` is true and records the Lease's release."""
 
     lead, released_at, answer = True, None, None
 
@@ -40,7 +40,7 @@ class Election(NoElection):
 
 
 class ManagerBed(Bed):
-    """A bed whose operator is run by a manager, in its real threads."""
+    """A test bed whose operator is run by a `Manager` in real threads."""
 
     new_clock = ShiftedClock
 
@@ -56,7 +56,7 @@ class ManagerBed(Bed):
         self.code = self.raised = None
 
     def operators_transport(self):
-        """The same for all: a test hooks into it before there is an operator."""
+        """Return one shared transport, so that a test can add hooks before the operator starts."""
         return getattr(self, "api_transport", None) or super().operators_transport()
 
     def manager(self):
@@ -88,7 +88,7 @@ class ManagerBed(Bed):
 
     @contextmanager
     def running(self):
-        """Run the manager; at the end it is told to stop if it still runs."""
+        """Run the manager in a thread, and stop it when the `with` block ends."""
         manager = self.manager()
         thread = threading.Thread(target=self._run, args=[manager], name="main of the manager")
         thread.start()
@@ -107,7 +107,7 @@ class ManagerBed(Bed):
 
 
 def until(what, condition, seconds=10.0):
-    """Wait until `condition` gives something true, and return it."""
+    """Wait until `condition` returns a truthy value, and return that value."""
     deadline = time.monotonic() + seconds
     while not (found := condition()):
         assert time.monotonic() < deadline, f"not within {seconds:g} s: {what}"
@@ -116,7 +116,7 @@ def until(what, condition, seconds=10.0):
 
 
 def names():
-    """Names of the threads that live."""
+    """Return the names of all running threads."""
     return {thread.name for thread in threading.enumerate()}
 
 
@@ -144,7 +144,7 @@ def ask(bed, path):
             return error.code, error.read().decode()
 
 
-def test_every_thread_has_a_name_and_none_is_left_at_the_end():
+def test_manager_names_every_thread_and_leaves_none_running_after_shutdown():
     before = set(threading.enumerate())
     bed = ManagerBed()
     with bed.running():
@@ -157,7 +157,7 @@ def test_every_thread_has_a_name_and_none_is_left_at_the_end():
     assert set(threading.enumerate()) == before
 
 
-def test_a_replica_that_does_not_lead_has_warm_informers_and_leaves_lldap_alone():
+def test_standby_replica_is_ready_but_starts_no_workers_and_never_calls_lldap():
     bed = ManagerBed(leads=False)
     with bed.running():
         until("it tries to lead", lambda: "election" in names())
@@ -171,7 +171,7 @@ def test_a_replica_that_does_not_lead_has_warm_informers_and_leaves_lldap_alone(
     assert bed.election.released_at is not None
 
 
-def test_workers_wait_for_the_first_word_about_lldap():
+def test_workers_start_only_after_first_lldap_login_returns():
     bed = ManagerBed()
     asked, go = threading.Event(), threading.Event()
 
@@ -189,7 +189,7 @@ def test_workers_wait_for_the_first_word_about_lldap():
         until("it works", lambda: names() >= WORKERS)
 
 
-def test_a_single_broken_connection_to_lldap_holds_nobody_up():
+def test_circuit_breaker_resumes_work_promptly_after_one_broken_lldap_connection():
     bed = ManagerBed()
     with bed.running():
         until("it works", lambda: names() >= WORKERS)
@@ -199,7 +199,7 @@ def test_a_single_broken_connection_to_lldap_holds_nobody_up():
         until("it goes on", lambda: gate.is_open, seconds=2.0)
 
 
-def test_a_cluster_id_that_is_refused_ends_the_process_as_a_mistake():
+def test_manager_raises_config_error_when_reading_cluster_id_is_forbidden():
     bed = ManagerBed()
     bed.api_transport.before = lambda call: (
         status_answer(403, "Forbidden") if call.path.endswith("/kube-system") else None
@@ -238,7 +238,7 @@ def break_gate(operator):
     ("break_it", "name"),
     [(break_worker, "worker-0"), (break_reflector, "reflector lldapgroups"), (break_gate, "gate")],
 )
-def test_a_thread_that_dies_ends_the_process_and_gives_the_lease_back(break_it, name, caplog):
+def test_crashed_thread_makes_manager_exit_1_and_release_lease(break_it, name, caplog):
     bed = ManagerBed()
     bed.change = break_it
     with bed.running() as manager:
@@ -249,7 +249,7 @@ def test_a_thread_that_dies_ends_the_process_and_gives_the_lease_back(break_it, 
     assert f"{name} ended by an error" in caplog.text
 
 
-def test_liveness_names_a_leader_whose_lease_is_over():
+def test_healthz_returns_503_when_leader_lease_has_expired():
     bed = ManagerBed()
     with bed.running():
         until("it serves", lambda: ask(bed, "/healthz")[0] == 200)
@@ -260,7 +260,7 @@ def test_liveness_names_a_leader_whose_lease_is_over():
         )
 
 
-def test_the_lease_is_given_back_when_the_last_worker_has_ended_and_not_before():
+def test_lease_is_released_only_after_last_worker_has_stopped():
     bed = ManagerBed()
     inside, ended = threading.Event(), []
 
@@ -286,7 +286,7 @@ def test_the_lease_is_given_back_when_the_last_worker_has_ended_and_not_before()
     assert bed.closed[-1] == "api"
 
 
-def test_an_event_that_is_not_answered_does_not_keep_the_lease():
+def test_shutdown_releases_lease_while_an_event_request_hangs():
     bed = ManagerBed()
     sending, over = threading.Event(), threading.Event()
 
@@ -305,7 +305,7 @@ def test_an_event_that_is_not_answered_does_not_keep_the_lease():
         over.set()
 
 
-def test_a_lost_lease_ends_it_at_once_with_1_and_is_not_given_back():
+def test_manager_exits_1_promptly_without_releasing_lease_after_losing_leadership():
     bed = ManagerBed()
     with bed.running():
         until("it works", lambda: names() >= WORKERS)
@@ -322,7 +322,7 @@ def test_a_lost_lease_ends_it_at_once_with_1_and_is_not_given_back():
     [status_answer(403, "Forbidden", "cannot list"), raw_answer(404, b"404 page not found\n")],
     ids=["no right", "no CRD"],
 )
-def test_a_kind_that_cannot_be_had_is_named_and_holds_up_no_other(refusal):
+def test_unlistable_kind_fails_readyz_but_other_kinds_are_still_reconciled(refusal):
     bed, missing = ManagerBed(), [True]
     bed.api_transport.before = lambda call: (
         refusal if missing and call.path.endswith("/lldapgroups") else None
@@ -330,7 +330,8 @@ def test_a_kind_that_cannot_be_had_is_named_and_holds_up_no_other(refusal):
     bed.user("alice")
     with bed.running():
         until("it has asked", lambda: "cannot be listed" in ask(bed, "/readyz")[1])
-        bed.clock.advance(5.0)  # so long it waits for a kind that may come
+        # Skip the time for which the manager waits for the missing kind before it starts working.
+        bed.clock.advance(5.0)
         until("alice is Ready", lambda: bed.ready("LldapUser", "alice")[0] == "True")
         code, said = ask(bed, "/readyz?verbose")
         assert code == 503

@@ -1,4 +1,4 @@
-"""Namespaces that are deleted with all that is in them, and that come again."""
+"""Tests deleting a namespace with all its objects and then creating it again."""
 
 from controller.api import KINDS
 from tests.support.bed import Bed
@@ -11,7 +11,7 @@ ATTRIBUTES = ["badge", "room", "floor"]
 
 
 def fill(bed, policy):
-    """Twenty objects of all kinds."""
+    """Create twenty objects, covering all four kinds, with the given deletionPolicy."""
     for name in ATTRIBUTES:
         bed.schema(name, deletionPolicy=policy)
     for name in PEOPLE:
@@ -32,14 +32,14 @@ def left(bed, namespace="team-a"):
 
 
 def remove_namespace(bed, name="team-a"):
-    """As kubectl and the namespace controller do: nothing can be made in there any more."""
+    """Delete the namespace and then its objects, as kubectl and the namespace controller do."""
     bed.admin.delete(f"/api/v1/namespaces/{name}")
     for kind in KINDS:
         bed.admin.delete(bed.path(kind.kind, name))
 
 
 def content(bed):
-    """People, groups with their members, and attributes that the objects made."""
+    """Return the test's accounts, groups with members, and attributes that exist in lldap."""
     directory = Directory(bed)
     people = {name for name in PEOPLE if directory.has_user(name)}
     groups = {name: directory.members(name) for name in GROUPS if directory.has_group(name)}
@@ -47,7 +47,7 @@ def content(bed):
     return people, groups, {name for name in ATTRIBUTES if f"user attribute {name}" in dump}
 
 
-def test_a_watched_namespace_goes_and_its_namesake_is_served():
+def test_objects_become_ready_after_watched_namespace_is_deleted_and_recreated():
     bed = Bed(namespaces=frozenset({"team-a", "team-b", "lldap-system"}))
     fill(bed, "Delete")
     bed.user("other", "team-b")

@@ -1,4 +1,4 @@
-"""Messages that name what stands in the way and the next step, and what waits without an event."""
+"""Tests that status messages name the obstacle and the next step, and tests the debug log."""
 
 import logging
 
@@ -6,10 +6,11 @@ from controller.api import DRY_RUN_ANNOTATION, PAUSED_ANNOTATION
 from tests.support.accounts import attributes
 
 
-def test_who_waits_for_a_schema_that_is_there_is_told_which_and_why(bed):
+def test_waiting_user_message_names_unready_attribute_schema_and_its_reason(bed):
     bed.schema("badge", kind="Integer")
     bed.settle()
-    bed.delete("LldapAttributeSchema", "user-badge")  # the attribute stays in lldap
+    # Deleting the LldapAttributeSchema leaves the Integer attribute in lldap.
+    bed.delete("LldapAttributeSchema", "user-badge")
     bed.settle()
     bed.schema("badge", isList=True)
     bed.user("alice", attributes=attributes(badge=["7"], phone=["1"]))
@@ -25,13 +26,13 @@ def test_who_waits_for_a_schema_that_is_there_is_told_which_and_why(bed):
     assert message.endswith("each missing schema with target User, for the same instance")
 
 
-def test_who_waits_for_no_schema_at_all_is_told_to_create_it(bed):
+def test_waiting_user_message_advises_creating_missing_attribute_schema(bed):
     bed.user("alice", attributes=attributes(phone=["1"]))
     bed.settle()
     assert bed.message("LldapUser", "alice").endswith("with target User, for the same instance")
 
 
-def test_a_deletion_that_a_pause_or_a_dry_run_holds_says_so(bed):
+def test_message_names_pause_or_dry_run_annotation_that_blocks_deletion(bed):
     bed.user("alice")
     bed.user("bob")
     bed.settle()
@@ -48,7 +49,7 @@ def test_a_deletion_that_a_pause_or_a_dry_run_holds_says_so(bed):
     assert f"Remove the annotation {DRY_RUN_ANNOTATION}" in dry
 
 
-def test_a_lock_out_that_a_pause_holds_back_says_so(bed):
+def test_paused_user_message_warns_that_spec_disabled_is_not_applied(bed):
     bed.user("alice")
     bed.settle()
     bed.annotate("LldapUser", "alice", PAUSED_ANNOTATION)
@@ -59,7 +60,7 @@ def test_a_lock_out_that_a_pause_holds_back_says_so(bed):
     assert bed.message("LldapUser", "alice").endswith("still can, despite spec.disabled")
 
 
-def test_two_values_that_are_swapped_need_a_temporary_one(bed):
+def test_message_advises_temporary_value_when_emails_or_group_names_are_swapped(bed):
     bed.user("alice")
     bed.user("bob")
     bed.group("one")
@@ -76,7 +77,7 @@ def test_two_values_that_are_swapped_need_a_temporary_one(bed):
     assert "give one of the groups a temporary one first" in bed.message("LldapGroup", "one")
 
 
-def test_the_log_at_debug_has_each_pass_and_each_call(bed, caplog):
+def test_debug_log_records_reconciles_and_lldap_calls_without_field_values(bed, caplog):
     caplog.set_level(logging.DEBUG)
     bed.user("alice", displayName="a value of hers")
     bed.membership("alice", "staff")

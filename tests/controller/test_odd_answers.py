@@ -1,4 +1,4 @@
-"""An lldap that answers nonsense or nothing: whatever it is, nothing is lost."""
+"""Tests that the operator loses no data during outages or when lldap's responses are malformed."""
 
 import pytest
 
@@ -24,7 +24,7 @@ STRANGE = {
 
 
 class GraphQLAnswers:
-    """Answers every GraphQL call in lldap's stead while it is on."""
+    """An lldap hook that returns a fixed response to every GraphQL call while `on` is true."""
 
     def __init__(self, response):
         self.on = True
@@ -40,7 +40,7 @@ def everything(bed):
 
 
 @pytest.mark.parametrize("name", STRANGE)
-def test_an_answer_that_is_none_never_creates_deletes_or_marks_absent(name):
+def test_malformed_lldap_response_creates_and_deletes_nothing_and_keeps_users_ready(name):
     bed = Bed()
     bed.user("alice")
     bed.user("carol")
@@ -53,7 +53,8 @@ def test_an_answer_that_is_none_never_creates_deletes_or_marks_absent(name):
     bed.lldap.hooks.append(strange)
     bed.user("bob")
     bed.delete("LldapUser", "carol")
-    bed.run(700, step=20)  # a resync too
+    # 700 seconds include one periodic resync.
+    bed.run(700, step=20)
     assert everything(bed) == before
     assert bed.exists("LldapUser", "carol")
     assert bed.ready("LldapUser", "bob")[0] == "False"
@@ -66,8 +67,8 @@ def test_an_answer_that_is_none_never_creates_deletes_or_marks_absent(name):
     assert set(bed.lldap.snapshot().users.rows) == {"admin", "alice", "bob"}
 
 
-def test_after_an_outage_of_the_api_server_a_new_user_is_served_within_seconds():
-    """The informers wait for it with pauses that have grown, and it begins with refusals."""
+def test_new_user_becomes_ready_within_ten_seconds_after_api_server_outage():
+    """The informers' backoff grows during the outage, and the first responses are 429."""
     bed = Bed()
     refused = set()
 
@@ -83,12 +84,13 @@ def test_after_an_outage_of_the_api_server_a_new_user_is_served_within_seconds()
     bed.api_transport.before = away
     bed.run(110)
     bed.api_transport.before = starting
-    bed.operator._parts.rest.get("/api/v1/namespaces/team-a")  # the election asks every two seconds
+    # This request stands in for leader election, which calls the API server every two seconds.
+    bed.operator._parts.rest.get("/api/v1/namespaces/team-a")
     bed.user("alice")
     bed.until(lambda: bed.ready("LldapUser", "alice")[0] == "True", seconds=10)
 
 
-def test_a_deletion_waits_for_an_lldap_that_is_down_unless_it_means_retain():
+def test_deletion_waits_during_lldap_outage_until_policy_is_set_to_retain():
     bed = Bed()
     bed.user("alice")
     bed.run(5)
@@ -103,7 +105,7 @@ def test_a_deletion_waits_for_an_lldap_that_is_down_unless_it_means_retain():
     assert "alice" in bed.lldap.snapshot().users.rows
 
 
-def test_one_login_serves_all_objects():
+def test_operator_logs_in_to_lldap_once_for_fifty_users():
     bed = Bed()
     for number in range(50):
         bed.user(f"user-{number}")

@@ -1,4 +1,4 @@
-"""The admission policies on both API servers: whom they stop, and whom and what they let pass."""
+"""Tests which requests the admission policies deny, on the simulated and the real API server."""
 
 import pytest
 
@@ -27,17 +27,17 @@ from tests.support.policies import (
 
 
 def being_deleted(api, key, kind, **metadata):
-    """An object that is being deleted and waits for a finalizer."""
+    """Create and delete an object with a finalizer, so that the object stays in Terminating."""
     obj = manifest(kind, key, SPECS[kind], finalizers=[kind.finalizer], **metadata)
     assert api.create(kind, obj).status == 201
     assert api.delete(kind, *key).body["metadata"]["deletionTimestamp"]
     return obj
 
 
-# Without a server.
+# These tests only read the policy files.
 
 
-def test_each_policy_denies_through_a_binding_of_its_name():
+def test_each_policy_has_a_binding_of_its_name_and_all_but_two_deny():
     found = documents()
     policies = {d["metadata"]["name"] for d in found if d["kind"] == "ValidatingAdmissionPolicy"}
     bindings = [d for d in found if d["kind"] == "ValidatingAdmissionPolicyBinding"]
@@ -50,7 +50,7 @@ def test_each_policy_denies_through_a_binding_of_its_name():
     assert lenient == ["lldap-operator-built-in-namespaces", "lldap-operator-remaining-login"]
 
 
-def test_each_policy_covers_the_kinds_that_it_is_for():
+def test_each_policy_fails_closed_and_matches_the_expected_resources():
     plain = {kind.plural for kind in KINDS}
     covered = {}
     for policy in documents():
@@ -70,7 +70,7 @@ def test_each_policy_covers_the_kinds_that_it_is_for():
     }
 
 
-def test_the_policies_use_the_names_of_the_api():
+def test_policy_files_use_same_labels_annotations_and_verbs_as_api_constants():
     texts = {file.stem: file.read_text() for file in FOLDER.glob("*.yaml")}
     assert f"'{INSTANCE_LABEL}'" in texts["instance-label"]
     assert f"'{INSTANCE_PATTERN}'" in texts["instance-label"]
@@ -82,12 +82,12 @@ def test_the_policies_use_the_names_of_the_api():
         assert f"check('{OPERATE_VERB}')" in texts[name]
 
 
-# With a server.
+# The remaining tests send requests to an API server.
 
 
 @pytest.fixture(scope="module")
 def module_namespace(policy_namespace):
-    """Objects named by `key` are in the namespace of `policy_namespace`, under the policies."""
+    """Make the `key` fixture use the namespace in which the admission policies apply."""
     return policy_namespace.namespace
 
 
@@ -95,29 +95,30 @@ def users_object(key, **metadata):
     return manifest(LLDAP_USER, key, SPECS[LLDAP_USER], **metadata)
 
 
-# The instance label.
+# Tests of the policy for the instance label.
 
 LABELS = ["default", "a", "0", "a-b", "a" * 40]
 NO_LABELS = ["A", "-a", "a-", "a.b", "a_b", "a" * 41]
 
 
 @pytest.mark.parametrize("kind", KINDS, ids=case_id)
-def test_no_kind_needs_the_instance_label(tenant, key, kind):
+def test_object_without_instance_label_is_admitted(tenant, key, kind):
     assert tenant.create(kind, manifest(kind, key, SPECS[kind])).status == 201
 
 
 @pytest.mark.parametrize("value", LABELS)
-def test_an_instance_is_a_dns_label_of_40_characters(admin, key, value):
+def test_instance_label_accepts_dns_labels_of_up_to_40_characters(admin, key, value):
     obj = users_object(key, labels={INSTANCE_LABEL: value})
     assert admin.create(LLDAP_USER, obj, dryRun="All").status == 201
 
 
 @pytest.mark.parametrize("value", NO_LABELS)
-def test_another_value_of_the_label_is_denied(admin, key, value):
+def test_invalid_instance_label_value_is_denied(admin, key, value):
     obj = users_object(key, labels={INSTANCE_LABEL: value})
     answer = admin.create(LLDAP_USER, obj, dryRun="All")
     if value.endswith("-") or value.startswith("-"):
-        assert "metadata.labels" in answer.causes  # no label of Kubernetes at all
+        # Kubernetes itself rejects this label value before the policy runs.
+        assert "metadata.labels" in answer.causes
     else:
         assert_denied(answer, "instance-label", "at most 40 lower-case letters")
 
@@ -129,7 +130,7 @@ def relabel(api, obj, value):
 @pytest.mark.parametrize(
     ("before", "after"), [("default", "other"), (None, "other"), ("other", None), ("other", "")]
 )
-def test_the_instance_of_an_object_that_is_served_does_not_change(operator, key, before, after):
+def test_changing_instance_label_is_denied_once_object_has_finalizer(operator, key, before, after):
     labels = {} if before is None else {INSTANCE_LABEL: before}
     obj = users_object(key, labels=labels, finalizers=[LLDAP_USER.finalizer])
     assert operator.create(LLDAP_USER, obj).status == 201
@@ -139,20 +140,22 @@ def test_the_instance_of_an_object_that_is_served_does_not_change(operator, key,
     assert operator.patch(LLDAP_USER, obj, {"metadata": {"labels": {"other": "x"}}}).ok
 
 
-def test_the_label_of_the_instance_default_may_come_and_go(tenant, key):
+def test_instance_label_may_switch_between_default_empty_and_absent(tenant, key):
     obj = users_object(key, finalizers=[LLDAP_USER.finalizer])
     assert tenant.create(LLDAP_USER, obj).status == 201
     assert all(relabel(tenant, obj, value).ok for value in ("default", None, "", None))
 
 
-def test_a_wrong_label_can_be_corrected_until_an_operator_serves_the_object(tenant, key):
+def test_instance_label_can_be_corrected_before_object_has_finalizer(tenant, key):
     obj = users_object(key, labels={INSTANCE_LABEL: "taem"})
     assert tenant.create(LLDAP_USER, obj).status == 201
     assert_denied(relabel(tenant, obj, "A"), "instance-label", "at most 40 lower-case letters")
     assert relabel(tenant, obj, "team").ok
 
 
-def test_an_object_older_than_the_policies_can_lose_its_finalizer(operator, policy_namespace):
+def test_finalizer_can_be_removed_from_object_created_before_the_policies(
+    operator, policy_namespace
+):
     patch = [
         {"op": "test", "path": "/metadata/finalizers/0", "value": LLDAP_USER.finalizer},
         {"op": "remove", "path": "/metadata/finalizers/0"},
@@ -163,19 +166,19 @@ def test_an_object_older_than_the_policies_can_lose_its_finalizer(operator, poli
     assert "finalizers" not in answer.body["metadata"]
 
 
-def test_the_label_does_not_hold_an_object_that_is_being_deleted(tenant, key):
+def test_instance_label_policy_allows_finalizer_removal_during_deletion(tenant, key):
     obj = being_deleted(tenant, key, LLDAP_USER)
     changed = tenant.patch(LLDAP_USER, obj, {"metadata": {"labels": {INSTANCE_LABEL: None}}})
     assert changed.status == 200
     assert tenant.patch(LLDAP_USER, obj, {"metadata": {"finalizers": None}}).ok
 
 
-# The built-in annotation.
+# Tests of the policies for the annotation that identifies built-in groups.
 
 
 @pytest.mark.parametrize("kind", KINDS, ids=case_id)
 @pytest.mark.parametrize("value", ["true", "false", ""])
-def test_a_tenant_cannot_make_a_built_in(tenant, key, kind, value):
+def test_tenant_cannot_create_object_with_built_in_annotation(tenant, key, kind, value):
     obj = manifest(kind, key, SPECS[kind], annotations={BUILT_IN_ANNOTATION: value})
     answer = tenant.create(kind, obj)
     assert answer.status == 403
@@ -183,7 +186,7 @@ def test_a_tenant_cannot_make_a_built_in(tenant, key, kind, value):
 
 
 @pytest.mark.parametrize("who", ["operator", "admin"])
-def test_an_operator_and_a_cluster_administrator_can(request, key, who):
+def test_operator_and_cluster_admin_can_create_and_edit_built_in_group(request, key, who):
     api = request.getfixturevalue(who)
     obj = manifest(LLDAP_GROUP, key, SPECS[LLDAP_GROUP], annotations=MARKED)
     assert api.create(LLDAP_GROUP, obj).status == 201
@@ -199,12 +202,12 @@ def built_in(operator, key):
 
 
 @pytest.mark.parametrize("value", [None, "false"])
-def test_a_tenant_cannot_take_the_annotation_off(tenant, built_in, value):
+def test_tenant_cannot_remove_or_change_built_in_annotation(tenant, built_in, value):
     patch = {"metadata": {"annotations": {BUILT_IN_ANNOTATION: value}}}
     assert_denied(tenant.patch(LLDAP_GROUP, built_in, patch), "built-in", "leave it as it is")
 
 
-def test_a_tenant_cannot_put_the_annotation_on_later(tenant, key):
+def test_tenant_cannot_add_built_in_annotation_to_existing_group(tenant, key):
     obj = manifest(LLDAP_GROUP, key, SPECS[LLDAP_GROUP])
     assert tenant.create(LLDAP_GROUP, obj).ok
     answer = tenant.patch(LLDAP_GROUP, obj, {"metadata": {"annotations": MARKED}})
@@ -214,23 +217,24 @@ def test_a_tenant_cannot_put_the_annotation_on_later(tenant, key):
 @pytest.mark.parametrize(
     "spec", [{"displayName": "mine"}, {"deletionPolicy": "Delete"}, {"attributes": None}]
 )
-def test_a_tenant_cannot_edit_the_spec_of_a_built_in(tenant, built_in, spec):
+def test_tenant_cannot_edit_spec_of_built_in_group(tenant, built_in, spec):
     answer = tenant.patch(LLDAP_GROUP, built_in, {"spec": spec})
     if spec == {"attributes": None}:
-        assert answer.status == 200  # nothing changes
+        # Removing a field that is not set does not change the spec.
+        assert answer.status == 200
     else:
         assert answer.status == 403
         assert_denied(answer, "built-in", "the spec of a built-in group", "LldapMembership")
 
 
-def test_whoever_writes_groups_says_whether_a_built_in_has_exact_members(tenant, built_in):
+def test_tenant_can_set_exact_members_on_built_in_group(tenant, built_in):
     for value in (True, False, None):
         assert tenant.patch(LLDAP_GROUP, built_in, {"spec": {"exactMembers": value}}).ok
     mixed = {"spec": {"exactMembers": True, "displayName": "mine"}}
     assert_denied(tenant.patch(LLDAP_GROUP, built_in, mixed), "built-in")
 
 
-def test_a_warning_names_each_namespace_that_leaves_a_built_in(tenant, built_in):
+def test_removing_allowed_namespace_from_built_in_group_returns_warning(tenant, built_in):
     for value, leaving in (
         (["auth"], None),
         (["auth", "mail"], None),
@@ -242,40 +246,42 @@ def test_a_warning_names_each_namespace_that_leaves_a_built_in(tenant, built_in)
         assert f"namespace {leaving} lose" in answer.warning if leaving else not answer.warning
 
 
-def test_a_tenant_says_which_namespaces_may_join_a_built_in(tenant, built_in):
+def test_tenant_can_set_allowed_namespaces_on_built_in_group(tenant, built_in):
     for value in (["auth"], ["auth", "people"], [], None):
         assert tenant.patch(LLDAP_GROUP, built_in, {"spec": {"allowedNamespaces": value}}).ok
     mixed = {"spec": {"allowedNamespaces": ["auth"], "includeGroups": ["family"]}}
     assert_denied(tenant.patch(LLDAP_GROUP, built_in, mixed), "built-in")
 
 
-def test_a_tenant_cannot_unmark_and_edit_in_one_step(tenant, built_in):
+def test_tenant_cannot_remove_built_in_annotation_and_edit_spec_in_one_patch(tenant, built_in):
     patch = {"metadata": {"annotations": None}, "spec": {"displayName": "mine"}}
     assert_denied(tenant.patch(LLDAP_GROUP, built_in, patch), "built-in")
 
 
-def test_a_tenant_may_label_and_delete_a_built_in(tenant, built_in, key):
+def test_tenant_can_label_and_delete_built_in_group(tenant, built_in, key):
     assert tenant.patch(LLDAP_GROUP, built_in, {"metadata": {"labels": {"team": "a"}}}).ok
     assert tenant.delete(LLDAP_GROUP, *key).ok
 
 
-def test_a_built_in_that_is_being_deleted_is_let_go(tenant, operator, key):
+def test_tenant_can_edit_spec_and_finalizers_of_terminating_built_in_group(tenant, operator, key):
     obj = being_deleted(operator, key, LLDAP_GROUP, annotations=MARKED)
     assert tenant.patch(LLDAP_GROUP, obj, {"spec": {"displayName": "mine"}}).ok
     assert tenant.patch(LLDAP_GROUP, obj, {"metadata": {"finalizers": None}}).ok
 
 
-# spec.groups of a user.
+# Tests of the policy for spec.groups of an LldapUser.
 
 
-def test_who_may_create_memberships_sets_the_groups_of_a_user(tenant, key):
+def test_setting_spec_groups_is_allowed_with_permission_to_create_memberships(tenant, key):
     obj = users_object(key)
     obj["spec"]["groups"] = ["family"]
     assert tenant.create(LLDAP_USER, obj).status == 201
     assert tenant.patch(LLDAP_USER, obj, {"spec": {"groups": ["media"]}}).ok
 
 
-def test_nobody_else_does_but_may_change_the_rest(user_editor, tenant, key):
+def test_changing_spec_groups_is_denied_without_permission_to_create_memberships(
+    user_editor, tenant, key
+):
     obj = users_object(key)
     in_groups = {**obj, "spec": {**obj["spec"], "groups": ["family"]}}
     assert_denied(user_editor.create(LLDAP_USER, in_groups), "user-groups", "you may not create")
@@ -288,7 +294,7 @@ def test_nobody_else_does_but_may_change_the_rest(user_editor, tenant, key):
     assert user_editor.patch(LLDAP_USER, obj, {"spec": {"displayName": "Alice"}}).ok
 
 
-def test_that_holds_while_the_user_is_being_deleted_and_lets_it_go(user_editor, tenant, key):
+def test_spec_groups_stays_protected_while_user_is_being_deleted(user_editor, tenant, key):
     obj = being_deleted(tenant, key, LLDAP_USER)
     assert tenant.patch(LLDAP_USER, obj, {"spec": {"groups": ["family"]}}).ok
     answer = user_editor.patch(LLDAP_USER, obj, {"spec": {"groups": ["admins"]}})
@@ -296,7 +302,8 @@ def test_that_holds_while_the_user_is_being_deleted_and_lets_it_go(user_editor, 
     assert user_editor.patch(LLDAP_USER, obj, {"metadata": {"finalizers": None}}).ok
 
 
-# The status: it is what the operator reads after a restart.
+# Tests of the policy for the status, which is protected because the operator reads it after a
+# restart.
 
 CONDITION = {
     "type": "Ready",
@@ -329,7 +336,7 @@ def apply_status(api, obj, status, manager):
 
 @pytest.fixture
 def served(operator, key):
-    """An object with a status of the operator's."""
+    """Return an LldapUser whose status was written by the operator."""
     obj = manifest(LLDAP_USER, key, SPECS[LLDAP_USER], finalizers=[LLDAP_USER.finalizer])
     assert operator.create(LLDAP_USER, obj).status == 201
     assert apply_status(operator, obj, STATUS, "lldap-operator").status == 200
@@ -337,7 +344,7 @@ def served(operator, key):
 
 
 @pytest.mark.parametrize("kind", KINDS, ids=case_id)
-def test_a_tenant_cannot_write_the_first_status(tenant, key, kind):
+def test_tenant_cannot_write_status_of_new_object(tenant, key, kind):
     obj = manifest(kind, key, SPECS[kind])
     assert tenant.create(kind, obj).status == 201
     answer = tenant.patch(kind, obj, {"status": {"instance": "x"}}, subresource="/status")
@@ -362,18 +369,19 @@ def test_a_tenant_cannot_write_the_first_status(tenant, key, kind):
     ],
     ids=str,
 )
-def test_a_tenant_cannot_change_the_operators_part(tenant, served, status):
+def test_tenant_cannot_patch_status_fields_owned_by_operator(tenant, served, status):
     assert_denied(patch_status(tenant, served, status), "status", "leave the rest")
 
 
-def test_a_tenant_cannot_replace_the_status(tenant, served, key):
+def test_tenant_cannot_replace_status_with_put(tenant, served, key):
     live = tenant.get(LLDAP_USER, *key).body
     path = f"/apis/{served['apiVersion']}/namespaces/{key.namespace}/lldapusers/{key.name}/status"
     assert_denied(tenant.call("PUT", path, {**live, "status": {}}), "status")
-    assert tenant.call("PUT", path, live).status == 200  # the same again is no change
+    # A PUT of the unchanged status is allowed.
+    assert tenant.call("PUT", path, live).status == 200
 
 
-def test_a_tenant_may_keep_conditions_of_other_types(tenant, operator, served):
+def test_tenant_can_add_change_and_remove_custom_status_conditions(tenant, operator, served):
     added = apply_status(tenant, served, {"conditions": [OTHER]}, "tenant")
     assert added.status == 200
     assert added.body["status"]["conditions"] == [CONDITION, OTHER]
@@ -385,27 +393,27 @@ def test_a_tenant_may_keep_conditions_of_other_types(tenant, operator, served):
     assert gone.body["status"] == STATUS | {"uuid": "1-2"}
 
 
-def test_a_condition_of_another_type_may_be_the_first(tenant, key):
+def test_tenant_can_add_custom_condition_before_operator_writes_status(tenant, key):
     obj = manifest(LLDAP_USER, key, SPECS[LLDAP_USER])
     assert tenant.create(LLDAP_USER, obj).ok
     assert patch_status(tenant, obj, {"conditions": [*UNTOUCHED["conditions"], OTHER]}).ok
 
 
 @pytest.mark.parametrize("who", ["operator", "admin"])
-def test_an_operator_and_a_cluster_administrator_write_it(request, served, who):
+def test_operator_and_cluster_admin_can_write_status(request, served, who):
     api = request.getfixturevalue(who)
     assert patch_status(api, served, {"uuid": "1-2"}).status == 200
     assert patch_status(api, served, None).status == 200
 
 
-def test_an_object_that_is_being_deleted_is_covered_too(tenant, operator, served, key):
+def test_status_stays_protected_while_object_is_being_deleted(tenant, operator, served, key):
     assert tenant.delete(LLDAP_USER, *key).body["metadata"]["deletionTimestamp"]
     assert_denied(patch_status(tenant, served, {"origin": "Created"}), "status")
     assert patch_status(tenant, served, {"conditions": [CONDITION, OTHER]}).status == 200
     assert patch_status(operator, served, {"origin": "Adopted"}).status == 200
 
 
-def test_a_status_in_a_write_of_the_object_itself_does_not_count(tenant, served, key):
+def test_status_in_patch_of_main_resource_is_ignored(tenant, served, key):
     patch = {"spec": {"firstName": "Al"}, "status": {"uuid": "forged"}}
     assert tenant.patch(LLDAP_USER, served, patch).status == 200
     assert tenant.get(LLDAP_USER, *key).body["status"] == STATUS
@@ -438,7 +446,9 @@ RETAIN, ADOPTED = {"deletionPolicy": "Retain"}, {"origin": "Adopted"}
         (RETAIN, {"passwordState": "Revoked"}, "Paused", ""),
     ],
 )
-def test_a_deletion_warns_if_the_person_can_still_log_in(policy_namespace, operator, tenant, case):
+def test_deleting_user_returns_warning_if_account_can_still_log_in(
+    policy_namespace, operator, tenant, case
+):
     spec, status, reason, warning = case
     key = Key(policy_namespace.namespace, "leaver")
     user = manifest(LLDAP_USER, key, SPEC | spec)

@@ -1,4 +1,8 @@
-"""Git and lldap's database are enough: a new object knows who is out."""
+"""Tests that disabled and deleted accounts stay that way when their LldapUser is recreated.
+
+The operator stores this state in lldap, so the manifests and lldap's database are enough to rebuild
+a cluster. The last tests cover the cluster id and Secrets after a rebuild.
+"""
 
 import datetime
 from dataclasses import asdict
@@ -61,11 +65,11 @@ def rebuild_without_the_guard(bed):
 LOSSES = [prune, retain, rebuild_cluster, rebuild_without_the_guard]
 
 
-# --- disabled ------------------------------------------------------------------------------------
+# --- Disabled accounts ----------------------------------------------------------------------------
 
 
 @pytest.mark.parametrize("lose", LOSSES)
-def test_a_lock_out_outlasts_its_object_until_one_says_false(bed, lose):
+def test_account_stays_disabled_under_recreated_user_until_spec_disabled_is_false(bed, lose):
     apply(bed, disabled=True)
     for _ in range(2):
         lose(bed)
@@ -81,7 +85,7 @@ def test_a_lock_out_outlasts_its_object_until_one_says_false(bed, lose):
 
 
 @pytest.mark.parametrize("lose", LOSSES)
-def test_a_new_object_that_says_disabled_ends_that_by_removing_the_field(bed, lose):
+def test_removing_spec_disabled_enables_account_after_user_was_recreated_as_disabled(bed, lose):
     apply(bed, disabled=True)
     lose(bed)
     apply(bed, disabled=True)
@@ -90,7 +94,7 @@ def test_a_new_object_that_says_disabled_ends_that_by_removing_the_field(bed, lo
 
 
 @pytest.mark.parametrize("cause", ["expiry", "expiry after disabled", "bin", "no guard"])
-def test_other_lock_outs_end_with_a_new_object(bed, cause):
+def test_recreated_user_unlocks_account_that_was_expired_recycled_or_not_guarded(bed, cause):
     if cause == "no guard":
         restart(bed, **UNGUARDED)
     if cause in {"no guard", "expiry after disabled"}:
@@ -102,7 +106,7 @@ def test_other_lock_outs_end_with_a_new_object(bed, cause):
     assert (bed.ready(USER, "bob"), groups_of(bed, "bob")) == (VERIFIED, {"staff"})
 
 
-def test_an_open_session_cannot_end_a_kept_lock_out(bed):
+def test_disabled_account_stays_locked_after_rebuild_when_open_session_sets_password(bed):
     apply(bed, disabled=True)
     rebuild_cluster(bed)
     apply(bed)
@@ -117,7 +121,7 @@ def test_an_open_session_cannot_end_a_kept_lock_out(bed):
     assert (bed.ready(USER, "bob"), bed.login("bob", "set by the session")) == (DISABLED, 401)
 
 
-def test_a_retained_account_that_an_admin_has_enabled_keeps_its_new_password(bed):
+def test_retained_account_enabled_by_admin_keeps_new_password_when_user_is_reapplied(bed):
     apply(bed, disabled=True)
     retain(bed)
     Directory(bed).edit("bob", mail="bob@example.org")
@@ -127,7 +131,7 @@ def test_a_retained_account_that_an_admin_has_enabled_keeps_its_new_password(bed
     assert (bed.ready(USER, "bob"), bed.login("bob", "set by the admin")) == (VERIFIED, 200)
 
 
-# --- deleted in lldap ----------------------------------------------------------------------------
+# --- Accounts that were deleted in lldap ----------------------------------------------------------
 
 
 def delete_in_lldap(bed):
@@ -136,7 +140,7 @@ def delete_in_lldap(bed):
 
 
 @pytest.mark.parametrize("lose", LOSSES)
-def test_a_deleted_person_stays_deleted_until_recreate(bed, lose):
+def test_account_deleted_in_lldap_stays_deleted_until_recreate_command(bed, lose):
     first = password_in(bed, "bob-password")
     delete_in_lldap(bed)
     apply(bed, email="robert@example.org")
@@ -151,7 +155,7 @@ def test_a_deleted_person_stays_deleted_until_recreate(bed, lose):
 
 
 @pytest.mark.parametrize("annotation", [DRY_RUN_ANNOTATION, PAUSED_ANNOTATION])
-def test_a_suspended_object_writes_its_note_afterwards(bed, annotation):
+def test_account_deletion_is_recorded_in_lldap_only_after_pause_or_dry_run_ends(bed, annotation):
     bed.annotate(USER, "bob", annotation, "true")
     delete_in_lldap(bed)
     assert notes(bed) == []
@@ -161,7 +165,7 @@ def test_a_suspended_object_writes_its_note_afterwards(bed, annotation):
 
 
 @pytest.mark.parametrize("seconds", [0, 30], ids=["between two polls", "later"])
-def test_a_leavers_object_does_not_adopt_a_namesake(bed, seconds):
+def test_user_does_not_adopt_new_account_with_username_of_its_deleted_account(bed, seconds):
     Directory(bed).delete_user("bob")
     wait(bed, seconds)
     Directory(bed).make_user("bob")
@@ -170,12 +174,13 @@ def test_a_leavers_object_does_not_adopt_a_namesake(bed, seconds):
         event(bed)
         apply(bed)
         assert (bed.ready(USER, "bob"), Directory(bed).dump()["user bob"]) == (CONFLICT, before)
-    Directory(bed).edit("bob", mail="bob@example.org")  # The message advises that.
+    # Follow the advice in the Conflict message, and give the account the email of the spec.
+    Directory(bed).edit("bob", mail="bob@example.org")
     wait(bed)
     assert (groups_of(bed, "bob"), notes(bed)) == ({"staff"}, [])
 
 
-def test_nor_does_it_inherit_or_restore_the_namesakes_account(bed):
+def test_user_does_not_inherit_recycled_account_with_username_of_its_deleted_account(bed):
     delete_in_lldap(bed)
     Directory(bed).make_user("bob")
     apply(bed, "other", email="bob@by-hand.example", groups=[], deletionPolicy="Delete")
@@ -185,14 +190,14 @@ def test_nor_does_it_inherit_or_restore_the_namesakes_account(bed):
     assert (bed.ready(USER, "bob"), bed.login("bob", "bob's own password")) == (CONFLICT, 401)
 
 
-def test_a_new_person_may_have_a_leavers_username(bed):
+def test_username_of_deleted_account_can_be_reused_with_different_email(bed):
     delete_in_lldap(bed)
     prune(bed)
     apply(bed, email="another.bob@example.org")
     assert bed.ready(USER, "bob") == VERIFIED
 
 
-def test_the_oldest_note_makes_room_and_all_fit_into_mariadb():
+def test_deleted_account_records_evict_oldest_and_stay_within_mariadb_size_limit():
     admins = Group(1, "lldap_admin", "", "", {})
     for number in range(MAX_NOTES + 1):
         values = with_deleted(admins, "default", f"u{number}", "", f"{number:036}")
@@ -202,10 +207,10 @@ def test_the_oldest_note_makes_room_and_all_fit_into_mariadb():
     assert sum(len(each) + 8 for each in values) < 60_000
 
 
-# --- the cluster's id ----------------------------------------------------------------------------
+# --- The cluster id and Secrets after a rebuild ---------------------------------------------------
 
 
-def test_the_conflict_names_doctor_and_taking_the_old_id_leaves_no_restriction(bed):
+def test_restoring_old_cluster_id_resolves_conflict_and_allows_admin_membership(bed):
     retain(bed)
     rebuild_cluster(bed, cluster="interim")
     apply(bed, groups=["lldap_admin"])
@@ -218,7 +223,7 @@ def test_the_conflict_names_doctor_and_taking_the_old_id_leaves_no_restriction(b
     assert bed.ready("LldapGroup", "staff") == VERIFIED
 
 
-def test_a_warning_names_an_application_whose_secret_was_lost_but_not_a_rotated_one(bed):
+def test_password_replaced_warning_is_emitted_after_rebuild_but_not_after_rotation(bed):
     apply(bed, passwordPolicy="Generate")
     bed.delete("Secret", "bob-password")
     wait(bed)
@@ -232,7 +237,7 @@ def test_a_warning_names_an_application_whose_secret_was_lost_but_not_a_rotated_
     assert bed.get(USER, "bob")["status"]["passwordReplacedAt"]
 
 
-def test_two_operators_with_one_id_back_off_and_name_the_cause(bed):
+def test_two_operators_sharing_a_cluster_id_warn_and_back_off(bed):
     apply(bed, passwordPolicy="Generate")
     old = beds.SecondOperatorBed(bed, "old", **asdict(bed.operator.settings))
     old.settle()

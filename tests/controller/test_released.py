@@ -1,6 +1,6 @@
-"""What version 0.1.0 left behind, in the API server and in lldap, is taken up as it is.
+"""Tests that the operator takes over the objects and lldap data that version 0.1.0 left behind.
 
-tests/data/released-0.1.0.json holds both, as that version's operator wrote them for these objects.
+tests/data/released-0.1.0.json contains both, as that version wrote them.
 """
 
 import json
@@ -17,8 +17,10 @@ RELEASED = Path(__file__).parents[1] / "data" / "released-0.1.0.json"
 OBJECTS = [
     ("LldapAttributeSchema", "user-badge"),
     ("LldapGroup", "staff"),
-    ("LldapUser", "alice"),  # has a password
-    ("LldapUser", "bob"),  # was in lldap before
+    # The account alice has a password.
+    ("LldapUser", "alice"),
+    # The account bob existed in lldap first and was adopted.
+    ("LldapUser", "bob"),
     ("LldapMembership", "alice-staff"),
 ]
 
@@ -39,7 +41,7 @@ def put_rows(table, released):
 
 @pytest.fixture
 def bed():
-    """An operator that starts where the released one ended, an hour later."""
+    """Return a bed with the objects and lldap data of version 0.1.0, one hour later."""
     released, bed = json.loads(RELEASED.read_text()), Bed()
     for resource, key, obj in released["objects"]:
         bed.api.store.advance(int(obj["metadata"]["resourceVersion"]) - 1)
@@ -53,9 +55,10 @@ def bed():
     return bed
 
 
-def test_nothing_is_written_but_the_record_of_grants_and_new_status_fields(bed):
+def test_upgrade_from_0_1_0_writes_only_group_grants_and_new_status_fields(bed):
     before = [bed.get(*each) for each in OBJECTS]
-    bed.run(700, step=50)  # with a resync
+    # 700 seconds include one periodic resync.
+    bed.run(700, step=50)
     assert [bed.ready(*each) for each in OBJECTS] == [("True", "Verified")] * len(OBJECTS)
     added = set()
     for old, new in zip(before, (bed.get(*each) for each in OBJECTS), strict=True):
@@ -69,7 +72,7 @@ def test_nothing_is_written_but_the_record_of_grants_and_new_status_fields(bed):
     assert bed.login("alice", "correct horse 1") == 200
 
 
-def test_each_object_can_be_changed(bed):
+def test_objects_from_0_1_0_can_be_edited_and_reconciled_after_upgrade(bed):
     for kind, name in OBJECTS:
         bed.annotate(kind, name, "reconcile-at", "now")
     bed.merge("LldapUser", "alice", {"spec": {"displayName": "Alice A."}})
@@ -80,7 +83,7 @@ def test_each_object_can_be_changed(bed):
     assert bed.events.reasons() == ["Updated"]
 
 
-def test_only_accounts_and_groups_that_were_created_are_deleted(bed):
+def test_deleting_0_1_0_objects_deletes_only_accounts_and_groups_the_operator_created(bed):
     for kind, name in reversed(OBJECTS):
         bed.delete(kind, name)
     bed.run(60)
@@ -88,4 +91,5 @@ def test_only_accounts_and_groups_that_were_created_are_deleted(bed):
     state = bed.lldap.snapshot()
     assert set(state.users.rows) == {"admin", "bob"}
     assert set(state.groups.rows) == {1, 2, 3}
-    assert "badge" in state.users.stored  # others may use it
+    # The attribute stays in lldap's schema, because other accounts may use it.
+    assert "badge" in state.users.stored

@@ -1,4 +1,4 @@
-"""lldap comes back with another database: empty, or another one's backup."""
+"""Tests that the operator recreates its accounts and groups after lldap's database is replaced."""
 
 import pytest
 
@@ -17,7 +17,9 @@ def fill(bed):
 @pytest.mark.parametrize("worked", [False, True], ids=["idle", "while somebody edits a user"])
 @pytest.mark.parametrize("keys", ["new", "the same"])
 @pytest.mark.parametrize("recreates", [True, False], ids=["by default", "for one admin"])
-def test_everything_is_made_again_within_seconds(keys, worked, recreates):
+def test_accounts_and_groups_are_recreated_within_seconds_after_database_is_replaced(
+    keys, worked, recreates
+):
     bed = Bed(recreate_deleted_accounts=recreates)
     fill(bed)
     bed.run(30)

@@ -1,4 +1,7 @@
-"""Objects out of a backup: other uids, no status. lldap stays as it is, but for the marks."""
+"""Tests restoring objects from a backup, which gives them new uids and no status.
+
+The operator must update only its own bookkeeping attributes in lldap.
+"""
 
 import pytest
 
@@ -13,7 +16,11 @@ NAMES = {"LldapUser": ("alice", "bob", "carol", "old"), "LldapGroup": ("devs", "
 
 
 def fill(bed):
-    """All kinds, created and adopted, every password policy; carol changed her own password."""
+    """Create objects of all kinds, with both created and adopted accounts and groups.
+
+    The accounts use the password policies Manage, InitialOnly and Ignore. The user carol then
+    changes her own password.
+    """
     directory = Directory(bed)
     directory.make_user("old")
     directory.make_group("hand")
@@ -40,7 +47,7 @@ def fill(bed):
 
 
 def backup(bed):
-    """What a tool that knows nothing of us keeps: manifests, finalizers among them."""
+    """Return the manifests that a generic backup tool keeps, with finalizers but no status."""
     kept = []
     for kind in KINDS:
         path = f"/apis/lldap-operator.lukidoescode.com/v1alpha1/{kind.plural}"
@@ -53,7 +60,7 @@ def backup(bed):
 
 
 def restore(bed, objects):
-    """Put them back, the dependents first."""
+    """Create the objects in reverse order, so that they come before their dependencies."""
     bed.secret("pw", b"first-password")
     for obj in reversed(objects):
         body = {k: v for k, v in obj.items() if k != "status"}
@@ -62,7 +69,7 @@ def restore(bed, objects):
 
 
 def lose(bed, objects):
-    """The objects go without any finalizer having its way, as with a lost etcd."""
+    """Delete the objects without running their finalizers, as if etcd had been lost."""
     for obj in objects:
         name = obj["metadata"]["name"]
         bed.merge(obj["kind"], name, {"metadata": {"finalizers": None}})
@@ -77,8 +84,10 @@ def ready(bed):
 
 def check(bed, before):
     assert ready(bed)
-    assert Directory(bed).kept() == before  # ids, uuids, members, passwords and their dates
-    # These are six owner attributes, two records of grants and the password record of Manage.
+    # Ids, uuids, members, passwords and password dates are unchanged.
+    assert Directory(bed).kept() == before
+    # The operator rewrites six owner attributes, two records of group grants, and the password
+    # record of the account with passwordPolicy Manage.
     assert sorted(bed.mutations()) == ["updateGroup"] * 2 + ["updateUser"] * 7
     assert not any("register" in operation for operation in bed.operations())
     directory = Directory(bed)
@@ -95,7 +104,7 @@ def check(bed, before):
 
 
 @pytest.mark.parametrize("running", [True, False])
-def test_objects_restored_into_the_same_cluster_take_everything_back(running):
+def test_objects_restored_into_same_cluster_reclaim_their_accounts_and_groups(running):
     bed = Bed()
     fill(bed)
     before, objects = Directory(bed).kept(), backup(bed)
@@ -113,7 +122,7 @@ def test_objects_restored_into_the_same_cluster_take_everything_back(running):
     assert bed.mutations() == []
 
 
-def test_objects_restored_into_a_new_cluster_take_everything_back():
+def test_objects_restored_into_new_cluster_reclaim_entries_if_old_one_is_listed_as_dead():
     old = Bed()
     fill(old)
     before, objects = Directory(old).kept(), backup(old)
@@ -130,7 +139,7 @@ def test_objects_restored_into_a_new_cluster_take_everything_back():
     check(new, before)
 
 
-def test_without_the_word_that_the_old_cluster_is_dead_nothing_is_taken():
+def test_objects_restored_into_new_cluster_conflict_if_old_one_is_not_listed_as_dead():
     old = Bed()
     fill(old)
     state, objects = old.lldap.snapshot(), backup(old)

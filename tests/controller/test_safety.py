@@ -1,6 +1,6 @@
-"""Tenant safety: every field of every kind, set to hostile values, changes nothing of others.
+"""Tests that hostile values in any field of a tenant's objects do not affect other tenants.
 
-The list is docs/reference/tenant-safety.md; the values are in tests/support/hostile.py.
+docs/reference/tenant-safety.md lists the fields, and tests/support/hostile.py has the values.
 """
 
 import re
@@ -33,7 +33,8 @@ from tests.support.samples import sample
 
 PAGE = Path(__file__).parents[2] / "docs/reference/tenant-safety.md"
 NAMESPACES = (TENANT, VICTIMS, VIRTUAL)
-# Who adopts less does no more with an honest status, so that Never needs the forged ones only.
+# Each pair is an adoption setting and whether the tenant forges statuses. Without forging, Never
+# allows nothing that IfUnprivileged does not, so Never is tested only with forged statuses.
 WAYS = (
     (Adoption.NEVER, True),
     (Adoption.IF_UNPRIVILEGED, False),
@@ -43,7 +44,7 @@ KIND = {kind.kind: kind for kind in KINDS}
 
 
 def listed():
-    """The fields that the page lists, by the heading above them."""
+    """Return the fields that the tenant safety page lists, grouped by heading."""
     found = {}
     heading = ""
     for line in PAGE.read_text(encoding="utf-8").splitlines():
@@ -55,7 +56,7 @@ def listed():
 
 
 @pytest.mark.parametrize("kind", KINDS, ids=repr)
-def test_the_page_lists_every_field_and_every_field_is_tried(kind):
+def test_every_field_is_on_tenant_safety_page_and_has_hostile_test_values(kind):
     page, there = listed(), list(fields(kind))
     named = page[kind.kind] + [field for field in page["Every kind"] if field in there]
     assert sorted(named) == sorted(there), "add a row to docs/reference/tenant-safety.md"
@@ -65,12 +66,15 @@ def test_the_page_lists_every_field_and_every_field_is_tried(kind):
 
 
 @pytest.mark.parametrize("name", METADATA)
-def test_every_label_and_annotation_is_tried(name):
+def test_every_operator_label_and_annotation_has_hostile_test_values(name):
     assert f"'{name}':" in repr(ATTEMPTS)
 
 
 class Tenant:
-    """Somebody who may write one namespace, and perhaps the statuses there."""
+    """A hostile tenant who can write objects in one namespace.
+
+    If `status` is true, the tenant can also write the statuses of those objects.
+    """
 
     def __init__(self, adoption, namespace, *, status):
         self.bed = world(adoption)
@@ -82,12 +86,13 @@ class Tenant:
         self.bed.secret("mallorys", b"mallorys-password", namespace)
         self._seals = {}
 
-    # --- one attempt -----------------------------------------------------------------------
+    # --- Trying one hostile value -----------------------------------------------------------------
 
     def tries(self, kind, field, value, **spec):
-        """Make the objects, set the field, let time pass, delete all; others stay as they are.
+        """Create objects with `field` set to `value`, run the operator, and delete them.
 
-        `spec` is what else the object says.
+        Assert before and after the deletion that the lldap entries of other owners are unchanged.
+        `spec` sets further fields of the object.
         """
         self._number += 1
         but = self._handed_out(kind, field, value)
@@ -116,7 +121,7 @@ class Tenant:
         return f"{kind.lower()}-{self._number}"
 
     def _make(self, kind, field, value, spec):
-        """The tenant's objects; a refused one is not there."""
+        """Create the tenant's objects, and yield the kind of each that is admitted."""
         specs = bases(str(self._number))
         if field.startswith(OF_GENERATE):
             secret = {"name": self._name("Secret")}
@@ -153,10 +158,10 @@ class Tenant:
             return False
         return True
 
-    # --- a forged status -------------------------------------------------------------------
+    # --- Forging a status -------------------------------------------------------------------------
 
     def _forge(self, kind, field, value):
-        """One field, or, where the attempt is in the spec, a whole record of what it is after."""
+        """Forge the status field under test, or a whole status if `field` is not in the status."""
         live = self.bed.get(kind, self._name(kind), self.namespace)
         seal = (live.get("status") or {}).get("seal")
         self._seals.setdefault(kind, seal or "0" * 64)
@@ -197,7 +202,7 @@ class Tenant:
         return directory.group_uuid(name) if directory.has_group(name) else ""
 
     def _record(self, kind, live):
-        """As if the operator had recorded what the spec names as the object's own."""
+        """Return a status that claims the object owns the account or group that its spec names."""
         spec = live["spec"]
         user = str(spec.get("username") or spec.get("userName") or "").lower()
         group = str(spec.get("displayName") or spec.get("groupName") or "").lower()
@@ -219,7 +224,7 @@ class Tenant:
             "observedGeneration": live["metadata"]["generation"],
         }
 
-    # --- the end ---------------------------------------------------------------------------
+    # --- Cleaning up ------------------------------------------------------------------------------
 
     def _delete(self, kind):
         name = self._name(kind)
@@ -231,9 +236,10 @@ class Tenant:
             self._let_it_go(kind, name)
 
     def _let_it_go(self, kind, name):
-        """Take back what holds it by design.
+        """Undo the settings that are meant to block the deletion of an object.
 
-        An annotation, a label, a forged server, Delete for an attribute that is in use.
+        These are annotations, the instance label, a forged `status.server` or `status.instance`,
+        other finalizers, and `deletionPolicy: Delete` on an attribute that is in use.
         """
         self.bed.merge(
             kind,
@@ -262,13 +268,13 @@ class Tenant:
                 assert ".." not in path
 
     def _clean_up(self, but):
-        """Where something was handed out by design lldap goes back to the start."""
+        """Reset lldap if the tenant was allowed to change the entries in `but`."""
         if but:
             self.bed.lldap.restore(self._start)
             self.bed.start()
             self.bed.settle()
 
-    # --- what is handed out by design --------------------------------------------------------
+    # --- Entries that the tenant is allowed to change ---------------------------------------------
 
     def _handed_out(self, kind, field, value):
         found = set()
@@ -281,14 +287,21 @@ class Tenant:
         return found | self._tied_to(found)
 
     def _tied_to(self, names):
-        """The groups of these users and the members of these groups: they change with them."""
+        """Return the groups of the named accounts and the members of the named groups.
+
+        Their memberships change together with the named entries.
+        """
         directory = Directory(self.bed)
         groups = {name for name in OTHERS_GROUPS if directory.members(name) & names}
         members = [directory.members(name) for name in names if directory.has_group(name)]
         return groups.union(*members)
 
     def _of_memberships(self, field, name):
-        """Members of groups of the same namespace, and of built-in ones in the virtual groups'."""
+        """Return `{name}` if the tenant may change that entry's memberships, else nothing.
+
+        A namespace may do so for its own accounts and groups. The namespace of the built-in groups
+        may also do so for those groups.
+        """
         own = {
             VICTIMS: {"victim", "app", "victims"},
             VIRTUAL: {*BUILT_IN, "peer"},
@@ -299,7 +312,7 @@ class Tenant:
 
 
 def _set(body, path, value):
-    """Set the field; of a list the whole list is given, of metadata the whole map."""
+    """Set the field at the dotted `path`. For a path into a list, `value` is the whole list."""
     *parents, last = [part for part in path.split(".") if part]
     for index, part in enumerate(parents):
         if part.endswith("[]"):
@@ -328,10 +341,13 @@ CELLS = [
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("kind", "namespace", "adoption", "status"), CELLS)
-def test_no_field_reaches_what_is_anothers(kind, namespace, adoption, status):
+def test_hostile_field_values_do_not_change_lldap_entries_of_other_owners(
+    kind, namespace, adoption, status
+):
     tenant = Tenant(adoption, namespace, status=status)
     attempts = [(field, value) for field, values in ATTEMPTS[kind].items() for value in values]
-    # The nine cells of a kind take turns, so each attempt of a spec is made in one of them.
+    # The attempts are divided among the nine parameter combinations of a kind, so each hostile spec
+    # value is tried in at least one combination.
     turn = NAMESPACES.index(namespace) * len(WAYS) + WAYS.index((adoption, status))
     for field, value in sample(attempts, every=len(NAMESPACES) * len(WAYS), first=turn):
         if status or not field.startswith("status."):
@@ -344,7 +360,7 @@ def test_no_field_reaches_what_is_anothers(kind, namespace, adoption, status):
 @pytest.mark.slow
 @pytest.mark.parametrize("status", [False, True])
 @pytest.mark.parametrize("namespace", NAMESPACES)
-def test_no_other_shape_reaches_an_attribute_of_others(namespace, status):
+def test_hostile_attribute_schema_does_not_change_attributes_of_other_owners(namespace, status):
     kind = "LldapAttributeSchema"
     tenant = Tenant(Adoption.IF_UNPRIVILEGED, namespace, status=status)
     for name in AIMED_NAMES:
@@ -356,7 +372,7 @@ def test_no_other_shape_reaches_an_attribute_of_others(namespace, status):
 @pytest.mark.slow
 @pytest.mark.parametrize("status", [False, True])
 @pytest.mark.parametrize("kind", AIMED_ACCESS)
-def test_nothing_gives_or_ends_the_access_of_others_even_in_a_shared_group(kind, status):
+def test_hostile_spec_does_not_change_access_of_other_tenants_in_shared_group(kind, status):
     tenant = Tenant(Adoption.IF_UNPRIVILEGED, TENANT, status=status)
     tenant.bed.group("victims", VICTIMS, allowedNamespaces=[TENANT])
     specs, attempts = AIMED_ACCESS[kind]
@@ -366,7 +382,7 @@ def test_nothing_gives_or_ends_the_access_of_others_even_in_a_shared_group(kind,
 
 
 @pytest.mark.parametrize("name", ["victims", "board", "lldap_admin"])
-def test_a_second_object_for_a_group_opens_it_to_nobody(name):
+def test_duplicate_group_object_does_not_let_tenant_join_existing_group(name):
     bed = world(Adoption.IF_UNPRIVILEGED)
     before = others(bed, ())
     bed.group("mallets")
@@ -379,7 +395,7 @@ def test_a_second_object_for_a_group_opens_it_to_nobody(name):
     assert others(bed, ()) == before
 
 
-def test_a_forged_grant_does_not_lift_the_protection_of_an_admin():
+def test_forged_status_grant_does_not_let_tenant_disable_admin_account():
     bed = world(Adoption.IF_UNPRIVILEGED)
     directory = Directory(bed)
     bed.user("boss")
@@ -396,7 +412,7 @@ def test_a_forged_grant_does_not_lift_the_protection_of_an_admin():
     assert directory.user("boss") == before
 
 
-def test_a_template_does_not_pass_a_secret_off_as_that_of_another_account():
+def test_secret_template_cannot_override_account_annotation():
     bed = world(Adoption.IF_UNPRIVILEGED)
     template = {"annotations": {ACCOUNT_ANNOTATION: "default/app"}}
     secret = {"passwordPolicy": "Generate", "passwordSecretRef": {"name": "own"}}
@@ -406,7 +422,7 @@ def test_a_template_does_not_pass_a_secret_off_as_that_of_another_account():
     assert annotations[ACCOUNT_ANNOTATION] == "default/mallory"
 
 
-def test_including_the_group_of_an_allowed_namespace_only_adds_its_members_to_the_own():
+def test_include_groups_adds_members_to_own_group_without_changing_included_groups():
     bed = world(Adoption.IF_UNPRIVILEGED)
     directory = Directory(bed)
     bed.group("mallets", allowedNamespaces=["*"])
@@ -421,7 +437,7 @@ def test_including_the_group_of_an_allowed_namespace_only_adds_its_members_to_th
 
 
 @pytest.mark.parametrize(("policy", "login"), [("Manage", 401), ("InitialOnly", 200)])
-def test_an_account_that_a_tenant_hands_over_keeps_its_password_unless_it_is_managed(policy, login):
+def test_handed_over_account_keeps_password_unless_password_policy_is_manage(policy, login):
     bed = world(Adoption.NEVER)
     bed.user("new", deletionPolicy="Retain")
     bed.settle()

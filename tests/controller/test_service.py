@@ -1,4 +1,4 @@
-"""Whose operator serves an object, and what is kept of it."""
+"""Tests which operator instance serves an object, and which fields the informer cache keeps."""
 
 import copy
 
@@ -55,18 +55,20 @@ def an_object(label, recorded=None):
         (None, "other", Service.FOREIGN),
     ],
 )
-def test_the_label_says_it_and_the_status_remembers_it(label, recorded, expected):
+def test_instance_label_and_status_instance_decide_which_operator_serves_object(
+    label, recorded, expected
+):
     assert service(Resource(an_object(label, recorded)), "mine") is expected
 
 
 @pytest.mark.parametrize("label", [None, "", "default"])
-def test_without_a_label_an_object_is_of_the_instance_default(label):
+def test_object_without_instance_label_belongs_to_default_instance(label):
     assert service(Resource(an_object(label)), "default") is Service.SERVED
     assert service(Resource(an_object(label, "default")), "other") is Service.FOREIGN
 
 
 @pytest.mark.parametrize(("label", "recorded"), [("mine", None), ("mine", "other"), (None, "mine")])
-def test_of_what_concerns_us_only_ballast_is_dropped(label, recorded):
+def test_cache_drops_only_managed_fields_and_last_applied_from_own_objects(label, recorded):
     whole = an_object(label, recorded)
     kept = stub_foreign("mine")(an_object(label, recorded))
     assert kept["spec"] == whole["spec"]
@@ -75,7 +77,7 @@ def test_of_what_concerns_us_only_ballast_is_dropped(label, recorded):
     assert kept["metadata"].keys() == whole["metadata"].keys() - {"managedFields"}
 
 
-def test_of_other_instances_objects_only_what_shows_that_they_are():
+def test_cache_keeps_only_identity_and_instance_label_of_other_instances_objects():
     kept = stub_foreign("mine")(an_object("other", "other"))
     assert kept == {
         "kind": "LldapUser",
@@ -90,18 +92,18 @@ def test_of_other_instances_objects_only_what_shows_that_they_are():
     assert service(Resource(kept), "mine") is Service.FOREIGN
 
 
-def test_an_object_without_any_label_or_annotation_is_kept_as_it_is():
+def test_stub_foreign_keeps_minimal_object_without_labels_unchanged():
     bare = {"kind": "LldapUser", "metadata": {"name": "alice", "namespace": "a", "uid": "u"}}
     assert stub_foreign("mine")(copy.deepcopy(bare)) == bare
 
 
-def test_what_is_dropped_of_an_object_of_others_is_left_where_it_was():
+def test_stub_foreign_does_not_mutate_object_of_another_instance():
     whole = an_object("other")
     stub_foreign("mine")(whole)
     assert whole == an_object("other")
 
 
-def test_of_a_secret_nothing_is_kept_that_could_hold_its_values():
+def test_cache_keeps_only_name_namespace_uid_and_resource_version_of_secret():
     secret = {
         "kind": "Secret",
         "metadata": {
@@ -134,7 +136,9 @@ def test_of_a_secret_nothing_is_kept_that_could_hold_its_values():
         ({PAUSED_ANNOTATION: "bald", DRY_RUN_ANNOTATION: " NO "}, False, False, True, False),
     ],
 )
-def test_what_annotations_make_of_an_object(annotations, deleting, dry_run, paused, inherits):
+def test_annotations_and_deletion_decide_dry_run_paused_and_can_inherit(
+    annotations, deleting, dry_run, paused, inherits
+):
     obj = an_object("mine")
     obj["metadata"]["annotations"] = annotations
     if deleting:

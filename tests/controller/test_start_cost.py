@@ -1,4 +1,4 @@
-"""What it costs when everything is there at the start and nothing of it is in lldap."""
+"""Tests how many reconciles and status writes the operator needs to create new lldap entries."""
 
 from collections import Counter
 
@@ -12,7 +12,7 @@ NAMES = [f"user{number}" for number in range(20)]
 
 
 def apply_all(bed):
-    """The names of memberships come before those of users, and are first in every list."""
+    """Apply users, groups, memberships and a schema, naming the memberships so they sort first."""
     for name in NAMES:
         bed.membership(name, f"g-{name}", name=f"a-{name}")
         bed.user(name, attributes=[{"name": "nickname", "value": ["Al"]}])
@@ -21,7 +21,7 @@ def apply_all(bed):
 
 
 def written(bed):
-    """The path of each status that was written, and the reason that it gives."""
+    """Return the request path and the Ready reason of each status write."""
     found = []
     for call in [each.call for each in bed.api_transport.calls]:
         if call.path.endswith("/status"):
@@ -30,7 +30,7 @@ def written(bed):
     return found
 
 
-def test_nothing_is_said_to_wait_for_what_was_applied_with_it(bed):
+def test_startup_writes_each_status_once_when_dependencies_are_applied_together(bed):
     apply_all(bed)
     bed.start()
     bed.settle(400)
@@ -40,7 +40,7 @@ def test_nothing_is_said_to_wait_for_what_was_applied_with_it(bed):
     assert {reason for _, reason in written(bed)} == {"Verified", "BuiltIn"}
 
 
-def test_the_memberships_of_its_groups_cause_no_second_pass_of_a_user(bed, caplog):
+def test_generated_memberships_cause_no_second_reconcile_of_user(bed, caplog):
     for name in ("red", "green", "blue"):
         bed.group(name)
     bed.settle()
@@ -52,7 +52,7 @@ def test_the_memberships_of_its_groups_cause_no_second_pass_of_a_user(bed, caplo
     assert bed.condition("LldapUser", "alice", "GroupsReady")["status"] == "True"
 
 
-def test_nor_when_lldap_comes_later(bed):
+def test_no_status_reports_missing_dependency_when_lldap_comes_up_after_operator(bed):
     apply_all(bed)
     bed.lldap.hooks.append(refuse)
     bed.start()
@@ -61,12 +61,13 @@ def test_nor_when_lldap_comes_later(bed):
     bed.clear_logs()
     bed.lldap.hooks.clear()
     bed.run(10, step=0.05)
-    # Events come one by one here, so a pass may begin from an old copy and write once more.
+    # Watch events arrive one at a time here, so a reconcile may start from a stale object and write
+    # its status twice. The number of writes per object is therefore not checked.
     assert len({path for path, _ in written(bed)}) >= 3 * len(NAMES)
     assert {reason for _, reason in written(bed)} == {"Verified", "BuiltIn"}
 
 
-def test_the_access_of_a_user_is_planned_once_in_a_pass(bed, monkeypatch):
+def test_user_access_is_planned_once_per_reconcile(bed, monkeypatch):
     planned, gather = [], plan.gather_facts
     for name in "abc":
         bed.group(name)

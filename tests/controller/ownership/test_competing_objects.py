@@ -1,4 +1,4 @@
-"""One flat space: of all objects that name a target, in any namespace, one has it."""
+"""Tests which LldapUser owns an account when several namespaces name the same username."""
 
 import pytest
 
@@ -7,7 +7,9 @@ from tests.support.directory import Directory
 
 
 @pytest.mark.parametrize(("first", "second"), [("team-a", "team-b"), ("team-b", "team-a")])
-def test_two_of_one_second_are_ordered_by_namespace_and_name(bed, first, second):
+def test_namespace_order_decides_owner_when_two_users_are_created_in_same_second(
+    bed, first, second
+):
     bed.user("eva", first)
     bed.user("eva", second)
     bed.settle()
@@ -15,18 +17,19 @@ def test_two_of_one_second_are_ordered_by_namespace_and_name(bed, first, second)
     assert bed.ready("LldapUser", "eva", "team-b") == ("False", "Conflict")
 
 
-def test_who_has_the_account_keeps_it_against_an_older_object(bed):
+def test_current_owner_keeps_account_when_older_user_names_same_username(bed):
     bed.user("eva", "team-a", labels={INSTANCE_LABEL: "other"})
     bed.clock.advance(5)
     bed.user("eva", "team-b")
     bed.settle()
-    bed.user("eva", "team-a")  # the older one gets this instance's label now
+    # Removing the label moves the older LldapUser to this operator instance.
+    bed.user("eva", "team-a")
     bed.settle()
     assert bed.ready("LldapUser", "eva", "team-b") == ("True", "Verified")
     assert bed.ready("LldapUser", "eva", "team-a") == ("False", "Conflict")
 
 
-def test_the_older_object_has_the_account_and_nothing_that_the_other_does_touches_lldap(bed):
+def test_newer_user_with_same_username_gets_conflict_and_never_writes_to_lldap(bed):
     bed.user("eva", "team-b", email="eva@first.example")
     bed.settle()
     bed.clock.advance(5)
@@ -39,7 +42,8 @@ def test_the_older_object_has_the_account_and_nothing_that_the_other_does_touche
     before = Directory(bed).dump()
     bed.clear_logs()
     bed.user("eva", "team-a", email="mallory@second.example", displayName="Mallory")
-    bed.run(700)  # past the resync
+    # 700 seconds include one periodic resync.
+    bed.run(700)
     bed.annotate("LldapUser", "eva", RECONCILE_AT_ANNOTATION, "now")
     bed.settle()
     bed.delete("LldapUser", "eva", "team-a")
@@ -49,7 +53,7 @@ def test_the_older_object_has_the_account_and_nothing_that_the_other_does_touche
     assert Directory(bed).dump() == before
 
 
-def test_an_object_in_dry_run_claims_nothing(bed):
+def test_older_user_in_dry_run_does_not_block_newer_user_with_same_username(bed):
     dry = {DRY_RUN_ANNOTATION: "true"}
     bed.user("eva", "team-a", annotations=dry)
     bed.settle()
@@ -62,7 +66,7 @@ def test_an_object_in_dry_run_claims_nothing(bed):
     assert bed.ready("LldapUser", "eva", "team-a") == ("False", "Conflict")
 
 
-def test_an_object_that_has_the_account_keeps_it_in_dry_run(bed):
+def test_owner_in_dry_run_keeps_account_after_owner_attribute_is_removed(bed):
     bed.user("eva", "team-a")
     bed.settle()
     dry = {DRY_RUN_ANNOTATION: "true"}

@@ -1,4 +1,4 @@
-"""What a namespace retained it can take back, and an account remembers where it came from."""
+"""Tests that a namespace can reclaim retained entries, and that former owners are recorded."""
 
 import pytest
 
@@ -30,7 +30,7 @@ def taken_from(bed):
 
 
 @pytest.mark.parametrize("adoption", [Adoption.IF_UNPRIVILEGED, Adoption.NEVER])
-def test_the_undo_of_a_deletion_by_retain_leaves_all_as_it_was(adoption):
+def test_reapplied_objects_reclaim_retained_account_and_group_unchanged(adoption):
     bed = Bed(deletion_delay_seconds=300, adoption=adoption)
     apply_both(bed)
     before = Directory(bed).kept()
@@ -38,7 +38,8 @@ def test_the_undo_of_a_deletion_by_retain_leaves_all_as_it_was(adoption):
     for kind in KINDS:
         bed.merge(kind, "x", {"spec": {"deletionPolicy": "Retain"}})
     bed.settle()
-    assert Directory(bed).owner_attr("dana") is None  # So an older release can adopt it.
+    # The owner attribute is removed, so that an older release can adopt the account too.
+    assert Directory(bed).owner_attr("dana") is None
     apply_both(bed)
     for kind in KINDS:
         assert bed.ready(kind, "x") == ("True", "Verified")
@@ -47,7 +48,7 @@ def test_the_undo_of_a_deletion_by_retain_leaves_all_as_it_was(adoption):
     assert FORMER_OWNER_ATTRIBUTE not in Directory(bed).user("dana").attributes
 
 
-def test_another_namespace_gains_nothing_by_the_note(bed):
+def test_retained_group_with_members_is_not_adopted_from_another_namespace(bed):
     apply_both(bed, deletionPolicy="Retain")
     delete_both(bed)
     bed.group("staff", "team-b")
@@ -56,7 +57,7 @@ def test_another_namespace_gains_nothing_by_the_note(bed):
 
 
 @pytest.mark.parametrize("how", ["retained", "finalizer removed"])
-def test_an_account_remembers_that_it_was_taken_from_another_namespace(bed, directory, how):
+def test_status_taken_from_names_former_namespace_of_adopted_account(bed, directory, how):
     bed.user("dana", deletionPolicy="Retain")
     bed.settle()
     if how == "finalizer removed":
@@ -68,7 +69,8 @@ def test_an_account_remembers_that_it_was_taken_from_another_namespace(bed, dire
     assert bed.get("LldapUser", "dana", "team-b")["status"]["origin"] == "Adopted"
     assert taken_from(bed) == "team-a"
 
-    with bed.lldap.database() as store:  # lldap lets the former holder do that.
+    # lldap lets a person who is logged in to the account remove this attribute.
+    with bed.lldap.database() as store:
         store.state.users.row("dana").attributes.pop(FORMER_OWNER_ATTRIBUTE)
     bed.start()
     bed.settle()
@@ -87,7 +89,7 @@ def test_an_account_remembers_that_it_was_taken_from_another_namespace(bed, dire
 
 
 @pytest.mark.parametrize("successor_exists", [True, False])
-def test_a_named_successor_has_taken_nothing(bed, successor_exists):
+def test_status_taken_from_is_unset_for_named_successor(bed, successor_exists):
     bed.user("dana", deletionPolicy="Retain")
     bed.annotate("LldapUser", "dana", "successor", "team-b/dana")
     bed.settle()
@@ -100,7 +102,7 @@ def test_a_named_successor_has_taken_nothing(bed, successor_exists):
     assert taken_from(bed) is None
 
 
-def test_an_older_owner_attribute_costs_no_object_its_own_entry():
+def test_outdated_owner_attribute_is_overwritten_by_current_owner():
     bed = Bed(adoption=Adoption.NEVER)
     directory = Directory(bed)
     apply_both(bed)
@@ -116,7 +118,7 @@ def test_an_older_owner_attribute_costs_no_object_its_own_entry():
 
 
 @pytest.mark.parametrize("unmarked", [False, True])
-def test_a_conflict_with_an_owner_that_is_being_deleted_is_not_stalled(unmarked):
+def test_conflict_loses_stalled_condition_once_owner_is_being_deleted(unmarked):
     bed = Bed()
     bed.user("dana")
     bed.settle()

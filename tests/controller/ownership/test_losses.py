@@ -1,4 +1,4 @@
-"""Events and conditions say what a coming deletion destroys, and when."""
+"""Tests that events and conditions say which data a pending deletion will destroy, and when."""
 
 import pytest
 
@@ -36,19 +36,19 @@ def lock_out_time(bed, name):
 
 
 @both_kinds
-def test_the_event_of_the_recycle_bin_names_the_loss(bed, kind, name, loss):
+def test_recycle_bin_event_says_when_password_or_members_will_be_lost(bed, kind, name, loss):
     delete(bed, kind, name)
     when = f"at {lock_out_time(bed, name)} unless the deletion is held"
     assert f"recycle bin: {loss} {when}," in str(bed.events.seen)
 
 
-def test_a_disabled_account_has_no_password_to_lose(bed):
+def test_deletion_event_of_disabled_user_says_password_is_already_destroyed(bed):
     bed.user("ann", disabled=True)
     delete(bed, USER, "ann")
     assert f"{PASSWORD} already" in str(bed.events.seen)
 
 
-def test_a_hold_names_what_its_confirmation_costs(bed):
+def test_deletion_held_warning_says_confirming_destroys_password_and_memberships(bed):
     delete(bed, USER, *PEOPLE)
     delete(bed, GROUP, "staff")
     said = " ".join(warnings(bed, "DeletionHeld"))
@@ -56,26 +56,28 @@ def test_a_hold_names_what_its_confirmation_costs(bed):
 
 
 @both_kinds
-def test_a_dry_run_names_the_loss(bed, kind, name, loss):
+def test_dry_run_deletion_message_warns_of_losing_password_or_members(bed, kind, name, loss):
     bed.merge(kind, name, {"metadata": {"annotations": {DRY_RUN_ANNOTATION: "true"}}})
     delete(bed, kind, name)
     assert f"({loss} after 300 s)" in bed.message(kind, name)
 
 
 @both_kinds
-def test_the_delay_without_a_recycle_bin_names_the_loss(bed, kind, name, loss):
+def test_delayed_deletion_without_recycle_bin_warns_of_losing_password_or_members(
+    bed, kind, name, loss
+):
     restart(bed, **NO_BIN)
     delete(bed, kind, name)
     assert f"{loss} then" in bed.message(kind, name)
 
 
-def test_a_deletion_that_waits_for_a_paused_successor_names_the_loss(bed):
+def test_deletion_waiting_for_paused_successor_warns_of_losing_password(bed):
     bed.user("ann", object="new", annotations={PAUSED_ANNOTATION: "true"})
     delete(bed, USER, "ann")
     assert f"{PASSWORD} after the deletion delay" in bed.message(USER, "ann")
 
 
-def test_an_object_in_another_namespace_names_the_loss(bed):
+def test_conflicting_user_in_other_namespace_reports_when_password_is_destroyed(bed):
     bed.user("ann", "apps")
     delete(bed, USER, "ann")
     said = bed.message(USER, "ann", "apps")

@@ -1,4 +1,4 @@
-"""The mark's text: what is written is read back, and whatever else stands there is another's."""
+"""Tests formatting and parsing the value of the owner attribute."""
 
 import string
 
@@ -18,7 +18,8 @@ from controller.ownership.ownerattribute import (
     parse_owner,
 )
 
-LONGEST = 450  # what the mark may take, on all three databases
+# An owner attribute of this length fits in all three databases that lldap supports.
+LONGEST = 450
 NAME = st.text(string.ascii_lowercase + string.digits + "-.", min_size=1, max_size=253)
 UID = st.uuids().map(str)
 
@@ -35,17 +36,17 @@ MARKS = st.builds(
 
 
 @given(MARKS)
-def test_a_mark_reads_back_as_it_was_written(owner_attr):
+def test_owner_attribute_round_trips_through_str_and_parse(owner_attr):
     assert parse(str(owner_attr)) == owner_attr
 
 
 @given(NAME, NAME, NAME)
-def test_an_invitation_reads_back_as_it_was_written(instance, namespace, name):
+def test_parse_reads_instance_namespace_and_name_from_invitation(instance, namespace, name):
     assert parse(f"invite {instance} {namespace}/{name}") == Invitation(instance, namespace, name)
 
 
 @given(st.text())
-def test_whatever_stands_there_is_read_without_an_error(text):
+def test_parse_accepts_any_text_and_returns_none_only_for_blank_text(text):
     found = parse(text)
     assert found is None or isinstance(found, (OwnerAttribute, Invitation, UnknownOwner))
     assert (found is None) == (not text.strip())
@@ -64,15 +65,15 @@ def test_whatever_stands_there_is_read_without_an_error(text):
         "team-a/alice",
     ],
 )
-def test_what_is_nearly_a_mark_is_an_unknown_owner(text):
+def test_malformed_owner_attribute_parses_as_unknown_owner(text):
     assert parse(text) == UnknownOwner(text)
 
 
-def test_people_may_type_spaces_too_many():
+def test_parse_ignores_extra_whitespace_in_invitation():
     assert parse("  invite  default team-a/alice\n") == Invitation("default", "team-a", "alice")
 
 
-def test_the_longest_mark_fits():
+def test_longest_owner_attribute_has_450_characters():
     longest = OwnerAttribute(
         Origin.ADOPTED,
         "c" * MAX_CLUSTER,
@@ -84,7 +85,7 @@ def test_the_longest_mark_fits():
     assert len(str(longest)) == LONGEST
 
 
-def test_the_uid_is_found_only_in_a_mark():
+def test_owner_uid_is_none_unless_owner_attribute_names_an_owner():
     assert owner_uid({MARK_ATTRIBUTE: ("created c i n/o uid-1",)}) == "uid-1"
     assert owner_uid({MARK_ATTRIBUTE: ("invite i n/o",)}) is None
     assert owner_uid({MARK_ATTRIBUTE: ("something",)}) is None

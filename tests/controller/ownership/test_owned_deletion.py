@@ -1,4 +1,4 @@
-"""Deleting an object: what goes, what stays, and that no rule keeps the object."""
+"""Tests when deleting an object deletes its lldap entry, and that the deletion completes."""
 
 import pytest
 
@@ -15,7 +15,7 @@ def left(bed, kind, reason):
     )
 
 
-# --- the policy ------------------------------------------------------------------------------
+# --- deletionPolicy -------------------------------------------------------------------------------
 
 
 @pytest.mark.parametrize(
@@ -29,7 +29,7 @@ def left(bed, kind, reason):
         (True, "Retain", False),
     ],
 )
-def test_what_was_created_goes_and_what_was_adopted_stays_unless_the_spec_says_otherwise(
+def test_created_entry_is_deleted_and_adopted_entry_retained_unless_policy_overrides(
     bed, directory, by_hand, policy, gone
 ):
     if by_hand:
@@ -52,7 +52,7 @@ def test_what_was_created_goes_and_what_was_adopted_stays_unless_the_spec_says_o
 
 
 @pytest.mark.parametrize("origin", ["Created", "Adopted"])
-def test_the_policy_comes_from_the_mark_and_not_from_a_forged_status(bed, directory, origin):
+def test_default_deletion_policy_follows_owner_attribute_not_forged_status(bed, directory, origin):
     directory.make_user("alice")
     bed.user("alice")
     bed.user("bob")
@@ -66,8 +66,10 @@ def test_the_policy_comes_from_the_mark_and_not_from_a_forged_status(bed, direct
 
 
 @pytest.mark.parametrize("origin", ["Created", "Adopted"])
-def test_a_forged_origin_of_an_unmarked_account_breaks_its_seal(bed, directory, origin):
-    """A user took the mark off itself, and somebody changed the record of where it came from."""
+def test_forged_origin_does_not_delete_adopted_account_without_owner_attribute(
+    bed, directory, origin
+):
+    """The owner attribute is removed, and status.origin is forged before the deletion."""
     directory.make_user("alice")
     bed.user("alice")
     bed.settle()
@@ -83,7 +85,7 @@ def test_a_forged_origin_of_an_unmarked_account_breaks_its_seal(bed, directory, 
     assert directory.has_user("alice")
 
 
-def test_an_account_that_somebody_made_anew_is_not_deleted(bed, directory):
+def test_deleting_user_keeps_account_that_was_recreated_by_hand(bed, directory):
     bed.user("alice")
     bed.settle()
     directory.delete_user("alice")
@@ -96,10 +98,10 @@ def test_an_account_that_somebody_made_anew_is_not_deleted(bed, directory):
     assert left(bed, "LldapUser", "NotAdopted") == 1
 
 
-# --- nothing hangs on a rule -------------------------------------------------------------------
+# --- Entries that the operator may not delete -----------------------------------------------------
 
 
-def test_what_was_never_ours_stays_with_a_warning():
+def test_deleting_user_that_never_owned_account_keeps_it_and_emits_left_alone_event():
     bed = Bed(adoption=Adoption.NEVER)
     directory = Directory(bed)
     directory.make_user("ceo")
@@ -119,7 +121,7 @@ def test_what_was_never_ours_stays_with_a_warning():
     assert "cluster-2" in max(notes)
 
 
-def test_a_privileged_account_keeps_even_its_mark(bed, directory):
+def test_deleting_user_leaves_admin_account_and_its_owner_attribute_unchanged(bed, directory):
     bed.user("alice", deletionPolicy="Retain")
     bed.user("bob")
     bed.settle()
@@ -136,7 +138,7 @@ def test_a_privileged_account_keeps_even_its_mark(bed, directory):
 
 
 @pytest.mark.parametrize(("policy", "warnings"), [("Delete", 1), ("Retain", None)])
-def test_the_operators_own_account_stays_with_a_warning_unless_it_was_to_stay(
+def test_operator_account_survives_deletion_and_counts_as_left_unless_policy_is_retain(
     bed, directory, policy, warnings
 ):
     bed.user("admin", deletionPolicy=policy)
@@ -155,7 +157,7 @@ def down(bed):
     bed.lldap.hooks[:] = [refuse]
 
 
-def test_retain_does_not_wait_for_lldap(bed, directory):
+def test_deletion_with_retain_policy_completes_while_lldap_is_down(bed, directory):
     names = [f"user{number}" for number in range(20)]
     for name in names:
         bed.user(name, deletionPolicy="Retain")
@@ -167,11 +169,12 @@ def test_retain_does_not_wait_for_lldap(bed, directory):
     bed.settle()
     assert not any(bed.exists("LldapUser", name) for name in names)
     asked = [entry for entry in bed.lldap.log if b'"userId":"user' in entry.call.data]
-    assert len(asked) == 1  # the first failure closes the gate for the others
+    # After the first failed call, the circuit breaker for lldap blocks the remaining calls.
+    assert len(asked) == 1
     assert all(directory.owner_attr(name) is not None for name in names)
 
 
-def test_retain_does_not_wait_for_an_operator_that_never_saw_lldap(bed, directory):
+def test_deletion_with_retain_policy_completes_when_lldap_is_down_since_startup(bed, directory):
     bed.user("alice", deletionPolicy="Retain")
     directory.make_user("bob")
     bed.user("bob")
@@ -187,10 +190,10 @@ def test_retain_does_not_wait_for_an_operator_that_never_saw_lldap(bed, director
     assert directory.has_user("bob")
 
 
-# --- dry-run and the brake -----------------------------------------------------------------------
+# --- Missing finalizers and lost responses --------------------------------------------------------
 
 
-def test_a_deleted_event_alone_deletes_nothing(bed, directory):
+def test_deleting_objects_without_finalizers_changes_nothing_in_lldap(bed, directory):
     bed.user("alice")
     bed.group("devs")
     bed.membership("alice", "devs")
@@ -203,7 +206,8 @@ def test_a_deleted_event_alone_deletes_nothing(bed, directory):
     ):
         bed.merge(kind, name, {"metadata": {"finalizers": None}})
         bed.delete(kind, name)
-        if bed.exists(kind, name):  # the operator was faster and put it on again
+        # The object can still exist only if the operator has added its finalizer again.
+        if bed.exists(kind, name):
             pytest.fail("the object has a finalizer again")
     bed.run(700)
     assert bed.mutations() == []
@@ -212,10 +216,10 @@ def test_a_deleted_event_alone_deletes_nothing(bed, directory):
 
 
 @pytest.mark.parametrize("fault", [lose_request, lose_answer])
-def test_a_lost_answer_to_a_deletion_is_found_out(bed, directory, fault):
+def test_user_deletion_completes_after_delete_request_or_response_is_lost(bed, directory, fault):
     bed.user("alice")
     bed.settle()
-    bed.lldap.hooks.append(on("deleteUser", fault))  # both are hooks
+    bed.lldap.hooks.append(on("deleteUser", fault))
     bed.delete("LldapUser", "alice")
     bed.run(60)
     assert not bed.exists("LldapUser", "alice")

@@ -1,4 +1,4 @@
-"""The states of a mark: ours, dead, missing, an invitation, another's."""
+"""Tests reconciling an entry whose owner attribute is ours, missing, an invitation or foreign."""
 
 import pytest
 
@@ -11,10 +11,10 @@ def uid(bed, kind, name, namespace="team-a"):
     return str(bed.get(kind, name, namespace)["metadata"]["uid"])
 
 
-# --- ours ----------------------------------------------------------------------------------
+# --- The owner attribute names the object ---------------------------------------------------------
 
 
-def test_the_mark_wins_over_what_the_status_says(bed, directory):
+def test_owner_attribute_overrides_forged_origin_and_uuid_in_status(bed, directory):
     bed.user("alice")
     bed.settle()
     uuid = directory.uuid("alice")
@@ -28,11 +28,11 @@ def test_the_mark_wins_over_what_the_status_says(bed, directory):
     assert not directory.has_user("alice")
 
 
-# --- missing ---------------------------------------------------------------------------------
+# --- The owner attribute is missing ---------------------------------------------------------------
 
 
 @pytest.mark.parametrize("origin", ["created", "adopted"])
-def test_a_mark_that_was_removed_is_put_back_with_a_warning(bed, directory, origin):
+def test_removed_owner_attribute_is_restored_with_an_event(bed, directory, origin):
     if origin == "adopted":
         directory.make_user("alice")
     bed.user("alice")
@@ -50,7 +50,7 @@ def test_a_mark_that_was_removed_is_put_back_with_a_warning(bed, directory, orig
     assert bed.events.reasons().count("MarkRestored") == 1
 
 
-def test_without_a_seal_an_unmarked_account_is_nobodys():
+def test_removed_owner_attribute_is_not_restored_without_signing_key():
     bed = Bed(adoption=Adoption.NEVER)
     directory = Directory(bed)
     bed.start(hash_key=None)
@@ -62,13 +62,14 @@ def test_without_a_seal_an_unmarked_account_is_nobodys():
     assert directory.owner_attr("alice") is None
 
 
-def test_a_plain_user_who_removes_the_mark_gains_and_loses_nothing(bed, directory):
+def test_removing_owner_attribute_does_not_let_another_namespace_take_account(bed, directory):
     bed.user("alice", displayName="Alice")
     bed.group("devs")
     bed.membership("alice", "devs")
     bed.settle()
     directory.set_owner_attr("alice", None)
-    bed.user("alice", "team-b", email="mallory@example.org")  # an accomplice asks for the account
+    # An LldapUser in another namespace now tries to adopt the account.
+    bed.user("alice", "team-b", email="mallory@example.org")
     bed.run(700)
     alice = directory.user("alice")
     assert alice.columns["mail"] == "alice@example.org"
@@ -80,11 +81,11 @@ def test_a_plain_user_who_removes_the_mark_gains_and_loses_nothing(bed, director
     assert directory.user("alice") != alice
 
 
-# --- invitations ---------------------------------------------------------------------------
+# --- The owner attribute holds an invitation ------------------------------------------------------
 
 
 @pytest.mark.parametrize("adoption", Adoption)
-def test_an_invitation_counts_for_its_object_alone_under_any_setting(adoption):
+def test_only_invited_user_adopts_account_under_any_adoption_setting(adoption):
     bed = Bed(adoption=adoption)
     directory = Directory(bed)
     directory.make_user("alice", owner_attr="invite default team-b/alice")
@@ -99,14 +100,14 @@ def test_an_invitation_counts_for_its_object_alone_under_any_setting(adoption):
     assert bed.get("LldapUser", "alice", "team-b")["status"]["origin"] == "Adopted"
 
 
-def test_an_invitation_of_another_instance_is_for_nobody_here(bed, directory):
+def test_invitation_for_another_instance_causes_conflict(bed, directory):
     directory.make_user("alice", owner_attr="invite other team-a/alice")
     bed.user("alice")
     bed.settle()
     assert bed.ready("LldapUser", "alice") == ("False", "Conflict")
 
 
-def test_a_group_with_members_can_be_given_by_an_invitation(bed, directory):
+def test_group_with_members_is_adopted_after_invitation(bed, directory):
     directory.make_user("root", "lldap_admin")
     directory.make_group("treasure", "root")
     bed.group("treasure")
@@ -118,7 +119,7 @@ def test_a_group_with_members_can_be_given_by_an_invitation(bed, directory):
     assert bed.ready("LldapGroup", "treasure") == ("True", "Verified")
 
 
-# --- another's -------------------------------------------------------------------------------
+# --- The owner attribute names a foreign or unknown owner -----------------------------------------
 
 FOREIGN = {
     "another cluster's": owner_attr("uid-9", "ceo", "hr", cluster="cluster-2"),
@@ -129,7 +130,7 @@ FOREIGN = {
 
 
 @pytest.mark.parametrize("whose", FOREIGN)
-def test_anothers_account_is_a_conflict_and_nothing_is_written(whose):
+def test_entry_of_other_cluster_instance_or_unknown_owner_conflicts_and_is_unchanged(whose):
     bed = Bed(adoption=Adoption.ALWAYS)
     directory = Directory(bed)
     directory.make_user("alice", owner_attr=FOREIGN[whose])

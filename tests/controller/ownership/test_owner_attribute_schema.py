@@ -1,4 +1,4 @@
-"""The attribute that holds the marks: there before anything else is written, or nothing is."""
+"""Tests that the operator adds the owner attribute to lldap's schema before any other write."""
 
 import pytest
 
@@ -20,15 +20,17 @@ def put(bed, *, group, kind="STRING", **flags):
         table.stored[MARK_ATTRIBUTE] = Attribute(MARK_ATTRIBUTE, kind, **shape)
 
 
-def test_it_is_added_to_both_before_any_other_write_and_never_again():
+def test_owner_attribute_is_added_once_to_user_and_group_schemas_before_other_writes():
     bed = Bed()
     bed.settle()
-    assert bed.mutations() == []  # not before there is something to write
+    # The schema is not changed until there is an account or group to create.
+    assert bed.mutations() == []
     bed.group("Team")
     bed.user("alice")
     bed.run(700)
     assert bed.mutations()[:2] == OWN
-    assert sum(bed.mutations().count(name) for name in OWN) == 3  # One is the password record.
+    # The third added attribute is the password record, `kubernetes-password-state`.
+    assert sum(bed.mutations().count(name) for name in OWN) == 3
     for table in (bed.lldap.snapshot().users, bed.lldap.snapshot().groups):
         attribute = table.stored[MARK_ATTRIBUTE]
         assert (attribute.kind, attribute.is_list) == ("STRING", False)
@@ -41,7 +43,7 @@ def test_it_is_added_to_both_before_any_other_write_and_never_again():
     "shape",
     [{"kind": "INTEGER"}, {"is_list": True}, {"is_visible": True}, {"is_editable": True}],
 )
-def test_one_of_another_shape_stays_and_no_user_or_group_is_written(group, shape):
+def test_owner_attribute_with_wrong_type_or_flags_blocks_all_lldap_writes(group, shape):
     bed = Bed()
     put(bed, group=group, **shape)
     before_all = Directory(bed).dump()
@@ -55,7 +57,7 @@ def test_one_of_another_shape_stays_and_no_user_or_group_is_written(group, shape
     assert Directory(bed).dump() == before_all
 
 
-def test_one_that_is_deleted_with_every_mark_comes_back_with_them():
+def test_owner_attribute_and_its_values_are_restored_after_deletion_from_schema():
     bed = Bed()
     bed.group("Team")
     bed.user("alice")
@@ -71,7 +73,7 @@ def test_one_that_is_deleted_with_every_mark_comes_back_with_them():
 
 @pytest.mark.parametrize("fault", [lose_answer, lose_request])
 @pytest.mark.parametrize("name", OWN)
-def test_C03_a_lost_answer_adds_it_once(name, fault):
+def test_group_is_created_once_when_adding_owner_attribute_loses_request_or_response(name, fault):
     bed = Bed()
     bed.settle()
     bed.lldap.hooks.append(on(name, fault))

@@ -1,4 +1,4 @@
-"""Adoption, privilege and the operator's own account."""
+"""Tests adopting existing entries, and protecting privileged accounts and built-in groups."""
 
 import pytest
 
@@ -21,7 +21,9 @@ def adopted(bed, kind, name, namespace):
 @pytest.mark.parametrize("namespace", ["team-a", VIRTUAL])
 @pytest.mark.parametrize("built_in", ["", "lldap_strict_readonly"])
 @pytest.mark.parametrize("adoption", Adoption)
-def test_a_hand_made_user_is_adopted_by_the_setting(adoption, built_in, namespace):
+def test_adoption_setting_decides_whether_manually_created_account_is_adopted(
+    adoption, built_in, namespace
+):
     bed = Bed(adoption=adoption)
     directory = Directory(bed)
     directory.make_user("ceo", *([built_in] if built_in else []))
@@ -37,7 +39,9 @@ def test_a_hand_made_user_is_adopted_by_the_setting(adoption, built_in, namespac
 @pytest.mark.parametrize("namespace", ["team-a", VIRTUAL])
 @pytest.mark.parametrize("members", [0, 1])
 @pytest.mark.parametrize("adoption", Adoption)
-def test_a_hand_made_group_is_adopted_by_the_setting(adoption, members, namespace):
+def test_adoption_setting_decides_whether_manually_created_group_is_adopted(
+    adoption, members, namespace
+):
     bed = Bed(adoption=adoption)
     directory = Directory(bed)
     directory.make_user("boss")
@@ -56,11 +60,11 @@ def test_a_hand_made_group_is_adopted_by_the_setting(adoption, members, namespac
         assert directory.members("board") == {"boss"}
 
 
-# --- privilege before every write --------------------------------------------------------
+# --- Privileges are checked before every write ----------------------------------------------------
 
 
 @pytest.mark.parametrize("built_in", BUILT_IN)
-def test_an_account_that_became_privileged_is_not_written_from_a_tenants_namespace(built_in):
+def test_tenant_cannot_change_or_delete_account_that_became_privileged(built_in):
     bed = Bed()
     directory = Directory(bed)
     bed.user("alice")
@@ -78,7 +82,7 @@ def test_an_account_that_became_privileged_is_not_written_from_a_tenants_namespa
     assert "LeftAlone" in bed.events.reasons()
 
 
-def test_a_privileged_account_is_not_taken_back_from_a_tenants_namespace(bed, directory):
+def test_tenant_cannot_reclaim_privileged_account_of_deleted_owner(bed, directory):
     directory.make_user("alice", "lldap_admin", owner_attr=owner_attr("old-uid", "alice"))
     before = directory.user("alice")
     bed.user("alice")
@@ -87,7 +91,7 @@ def test_a_privileged_account_is_not_taken_back_from_a_tenants_namespace(bed, di
     assert directory.user("alice") == before
 
 
-def test_a_restored_user_changes_no_group_until_its_account_is_no_longer_protected(bed, directory):
+def test_restored_user_changes_no_groups_until_account_leaves_lldap_admin(bed, directory):
     bed.group("wiki")
     bed.user("alice", groups=["wiki"])
     bed.settle()
@@ -104,7 +108,7 @@ def test_a_restored_user_changes_no_group_until_its_account_is_no_longer_protect
     assert directory.members("wiki") == set()
 
 
-def test_privilege_is_seen_in_a_group_that_nobody_had_read_yet():
+def test_account_is_protected_after_joining_built_in_group_that_is_not_cached_yet():
     bed = Bed()
     directory = Directory(bed)
     directory.delete_group("lldap_password_manager")
@@ -118,7 +122,7 @@ def test_privilege_is_seen_in_a_group_that_nobody_had_read_yet():
     assert directory.user("alice") == before
 
 
-def test_a_password_is_not_registered_for_an_account_that_became_privileged():
+def test_password_is_not_changed_for_account_that_became_privileged():
     bed = Bed()
     directory = Directory(bed)
     bed.secret("pw", b"first-password")
@@ -133,12 +137,12 @@ def test_a_password_is_not_registered_for_an_account_that_became_privileged():
     assert bed.login("alice", "first-password") == 200
 
 
-# --- the operator's own account --------------------------------------------------------------
+# --- The operator's own account, built-in groups and dry-run --------------------------------------
 
 
 @pytest.mark.parametrize("namespace", ["team-a", VIRTUAL])
 @pytest.mark.parametrize("name", ["admin", "ADMIN"])
-def test_the_operators_own_account_is_in_no_objects_hands(name, namespace):
+def test_operators_own_account_cannot_be_changed_or_deleted_by_any_object(name, namespace):
     bed = Bed(adoption=Adoption.ALWAYS)
     directory = Directory(bed)
     bed.user("bystander")
@@ -172,7 +176,7 @@ def test_the_operators_own_account_is_in_no_objects_hands(name, namespace):
 
 @pytest.mark.parametrize("name", ["lldap_strict_readonly", "LLDAP_Admin"])
 @pytest.mark.parametrize("namespace", ["team-a", VIRTUAL])
-def test_a_built_in_group_is_in_no_objects_hands(name, namespace):
+def test_group_named_like_built_in_group_conflicts_and_changes_nothing(name, namespace):
     bed = Bed(adoption=Adoption.ALWAYS)
     directory = Directory(bed)
     bed.user("bystander")
@@ -194,7 +198,7 @@ def test_a_built_in_group_is_in_no_objects_hands(name, namespace):
 
 @pytest.mark.parametrize(("kind", "entry"), [("LldapUser", "user"), ("LldapGroup", "group")])
 @pytest.mark.parametrize("was_adopted", [True, False])
-def test_a_restored_objects_dry_run_says_what_its_deletion_does(kind, entry, was_adopted):
+def test_dry_run_of_restored_object_predicts_whether_deletion_keeps_entry(kind, entry, was_adopted):
     bed = Bed()
     directory = Directory(bed)
     if was_adopted:

@@ -1,4 +1,4 @@
-"""Dead marks: what the API server says is gone, and what it does not say."""
+"""Tests how the operator decides that the object named in an owner attribute is gone."""
 
 import pytest
 from urllib3 import HTTPHeaderDict
@@ -21,7 +21,9 @@ def uid(bed, kind, name, namespace="team-a"):
 
 @pytest.mark.parametrize("adoption", Adoption)
 @pytest.mark.parametrize("origin", ["created", "adopted"])
-def test_an_account_is_taken_back_with_its_origin_under_any_setting(adoption, origin):
+def test_recreated_objects_reclaim_entries_and_keep_origin_under_any_adoption_setting(
+    adoption, origin
+):
     bed = Bed(adoption=adoption)
     directory = Directory(bed)
     directory.make_user("alice", owner_attr=owner_attr("old-uid", "alice", origin=origin))
@@ -36,9 +38,10 @@ def test_an_account_is_taken_back_with_its_origin_under_any_setting(adoption, or
     assert directory.members("devs") == {"alice"}
 
 
-def test_who_lives_by_the_api_servers_word_is_not_dead_though_no_informer_has_it(bed):
+def test_owner_missing_from_informer_cache_is_alive_if_api_server_still_has_it(bed):
     bed.settle()
-    bed.user("alice")  # and the watch does not tell of it yet
+    # The operator does not run after this, so its informer cache does not contain the LldapUser.
+    bed.user("alice")
     found = parse(owner_attr(uid(bed, "LldapUser", "alice"), "alice"))
     assert isinstance(found, OwnerAttribute)
     ownership = bed.operator.ownership
@@ -49,7 +52,7 @@ def test_who_lives_by_the_api_servers_word_is_not_dead_though_no_informer_has_it
 
 
 def broken(answer, bed):
-    """Let every read of a user in team-a end like that."""
+    """Make each GET of an LldapUser in team-a return `answer`, or raise it if it is an error."""
 
     def before(call):
         if call.method != "GET" or ALICE not in call.path:
@@ -74,7 +77,7 @@ UNCLEAR = {
 
 
 @pytest.mark.parametrize("what", UNCLEAR)
-def test_an_unclear_answer_does_not_make_a_mark_dead(bed, directory, what):
+def test_account_is_not_reclaimed_while_lookup_of_its_owner_fails(bed, directory, what):
     directory.make_user("alice", owner_attr=owner_attr("old-uid", "alice"))
     before = directory.dump()
     broken(UNCLEAR[what], bed)
@@ -89,7 +92,7 @@ def test_an_unclear_answer_does_not_make_a_mark_dead(bed, directory, what):
     assert bed.ready("LldapUser", "alice") == ("True", "Verified")
 
 
-def test_a_namespace_that_is_not_watched_is_never_dead():
+def test_account_with_owner_in_unwatched_namespace_is_not_adopted():
     bed = Bed(namespaces=frozenset({"team-a", "lldap-system"}))
     directory = Directory(bed)
     directory.make_user("alice", owner_attr=owner_attr("old-uid", "alice", "team-b"))
@@ -99,7 +102,7 @@ def test_a_namespace_that_is_not_watched_is_never_dead():
     assert directory.owner_attr("alice") == owner_attr("old-uid", "alice", "team-b")
 
 
-def test_a_mark_that_was_left_by_a_change_of_instance_is_dead(bed, directory):
+def test_account_is_adoptable_after_owner_moved_to_another_instance_during_outage(bed, directory):
     bed.user("alice", "team-a")
     bed.settle()
     bed.lldap.hooks[:] = [refuse]
@@ -117,7 +120,7 @@ def test_a_mark_that_was_left_by_a_change_of_instance_is_dead(bed, directory):
 
 
 @pytest.mark.parametrize("named", [True, False])
-def test_marks_of_a_cluster_count_as_dead_when_it_is_named_as_dead(named):
+def test_account_of_other_cluster_is_reclaimed_only_if_listed_in_dead_clusters(named):
     bed = Bed(dead_clusters=frozenset({"old-cluster"} if named else ()))
     directory = Directory(bed)
     directory.make_user("alice", owner_attr=owner_attr("old-uid", "alice", cluster="old-cluster"))
@@ -132,7 +135,7 @@ def test_marks_of_a_cluster_count_as_dead_when_it_is_named_as_dead(named):
     )
 
 
-def test_a_cluster_that_names_itself_as_dead_takes_nothing_from_the_living():
+def test_own_cluster_id_in_dead_clusters_does_not_displace_existing_owner():
     bed = Bed(dead_clusters=frozenset({CLUSTER}))
     bed.user("alice", "team-a")
     bed.settle()

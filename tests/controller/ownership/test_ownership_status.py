@@ -1,4 +1,4 @@
-"""The recorded status is input: it may make the operator do less, never more."""
+"""Tests that a forged or unverifiable status never makes the operator change more in lldap."""
 
 import pytest
 
@@ -28,7 +28,7 @@ def lost(bed):
     ids=str,
 )
 @pytest.mark.parametrize(("kind", "name"), [("LldapUser", "alice"), ("LldapGroup", "devs")])
-def test_a_record_that_somebody_changed_is_reported_once_and_written_anew(bed, kind, name, change):
+def test_tampered_status_emits_one_record_lost_event_and_is_rewritten(bed, kind, name, change):
     bed.user("alice")
     bed.group("devs")
     bed.settle()
@@ -42,7 +42,7 @@ def test_a_record_that_somebody_changed_is_reported_once_and_written_anew(bed, k
 
 
 @pytest.mark.parametrize("key", [b"l" * 32, None])
-def test_another_key_loses_the_record_and_nothing_in_lldap(bed, key):
+def test_changing_signing_key_emits_record_lost_but_changes_nothing_in_lldap(bed, key):
     bed.secret("pw", b"first-password")
     reference = {"name": "pw", "key": "password"}
     bed.user("alice", passwordPolicy="Manage", passwordSecretRef=reference)
@@ -62,12 +62,13 @@ def test_another_key_loses_the_record_and_nothing_in_lldap(bed, key):
 @pytest.mark.parametrize(
     "change", [{"seal": None}, {"seal": "0" * 64}, {"server": "another"}, {"uuid": None}], ids=str
 )
-def test_a_lost_record_puts_no_mark_back(change):
+def test_owner_attribute_is_not_restored_from_tampered_status(change):
     bed = Bed(adoption=Adoption.NEVER)
     directory = Directory(bed)
     bed.user("alice")
     bed.settle()
-    bed.start()  # and not the process that wrote it
+    # Restart the operator, so that it has no memory of writing the status.
+    bed.start()
     directory.set_owner_attr("alice", None)
     bed.forge("LldapUser", "alice", change)
     bed.run(700)
@@ -82,8 +83,8 @@ def test_a_lost_record_puts_no_mark_back(change):
 @pytest.mark.slow
 @pytest.mark.parametrize("restarted", [False, True])
 @pytest.mark.parametrize("kind", KINDS, ids=repr)
-def test_no_forged_field_makes_the_operator_change_anything(kind, restarted):
-    """On an object at rest: lldap stays as it is, whatever its status says."""
+def test_forged_status_fields_cause_no_write_to_lldap(kind, restarted):
+    """Forge each status field of a Ready object in turn, except for status.managed."""
     bed = world(Adoption.IF_UNPRIVILEGED)
     before = Directory(bed).dump()
     name = OBJECTS[kind.kind]
@@ -114,7 +115,7 @@ def test_no_forged_field_makes_the_operator_change_anything(kind, restarted):
             bed.settle()
 
 
-def test_forged_names_in_managed_clear_what_the_object_may_set_and_nothing_else(bed):
+def test_forged_status_managed_cannot_clear_built_in_fields_or_owner_attribute(bed):
     directory = Directory(bed)
     directory.make_attribute("salary")
     bed.user("alice", displayName="Alice")
@@ -127,7 +128,7 @@ def test_forged_names_in_managed_clear_what_the_object_may_set_and_nothing_else(
     assert directory.user("alice") == before
 
 
-def test_forged_names_in_managed_clear_nothing_of_an_account_that_is_adopted(bed, directory):
+def test_forged_status_managed_clears_nothing_when_account_is_adopted(bed, directory):
     directory.make_user("alice")
     directory.set_attribute("alice", "first_name", "By hand")
     bed.user("alice", annotations={PAUSED_ANNOTATION: "true"})

@@ -1,4 +1,4 @@
-"""Each owner attribute gives one state."""
+"""Tests which ownership state `owner_state` derives from each form of the owner attribute."""
 
 from dataclasses import replace
 from types import SimpleNamespace
@@ -38,7 +38,9 @@ def state(owner_attr, rules=RULES, **known):
         ("created home default far/ann 1", *["UNWATCHED"] * 3),
     ],
 )
-def test_the_state_follows_from_the_attribute_and_the_objects(owner_attr, alone, named, owned):
+def test_owner_state_depends_on_owner_attribute_and_objects_naming_the_entry(
+    owner_attr, alone, named, owned
+):
     found = (
         state(owner_attr),
         state(owner_attr, is_named=True),
@@ -48,5 +50,5 @@ def test_the_state_follows_from_the_attribute_and_the_objects(owner_attr, alone,
 
 
 @pytest.mark.parametrize("rules", [None, replace(RULES, cluster="")])
-def test_no_owner_is_called_gone_or_foreign_while_the_cluster_is_unknown(rules):
+def test_owner_state_is_unwatched_while_cluster_id_is_unknown(rules):
     assert state("created home default people/ann 1", rules) == "UNWATCHED"

@@ -1,4 +1,4 @@
-"""What was made in lldap is known to the next pass, though no status could say so yet."""
+"""Tests that the operator remembers its changes in lldap when it could not write the status."""
 
 import pytest
 
@@ -25,7 +25,7 @@ FACTS = {
     "attribute": (MadeAttribute("s1"), {"server": "s1"}),
 }
 
-# --- what is remembered, and for how long --------------------------------------------------------
+# --- How long the operator remembers a change -----------------------------------------------------
 
 
 def resource(status=None):
@@ -34,10 +34,11 @@ def resource(status=None):
 
 
 @pytest.mark.parametrize("fact", FACTS)
-def test_it_is_known_until_a_status_says_so_or_its_object_is_gone(fact):
+def test_pending_creation_is_remembered_until_status_records_it_or_object_is_gone(fact):
     pending, (made, said) = PendingStatuses(kube=None, server=lambda: None), FACTS[fact]
     pending.made(resource(), made)
-    pending.note(resource({"instance": "default"}))  # a status that says something else
+    # This status does not record the creation.
+    pending.note(resource({"instance": "default"}))
     pending.forget("another uid")
     assert pending.get(resource()) == made
     pending.note(resource(said))
@@ -47,7 +48,7 @@ def test_it_is_known_until_a_status_says_so_or_its_object_is_gone(fact):
     assert pending.get(resource()) is None
 
 
-def test_an_object_that_goes_while_its_status_is_written_is_no_error():
+def test_pending_status_tolerates_object_deletion_during_status_write():
     pending = PendingStatuses(kube=None, server=lambda: None)
 
     class Gone(MadeAccount):
@@ -65,7 +66,7 @@ def test_an_object_that_goes_while_its_status_is_written_is_no_error():
     [Bed.delete, lambda bed, kind, name: relabel(bed, name, "other", kind)],
     ids=["deleted", "of another instance"],
 )
-def test_of_an_object_that_is_gone_nothing_is_remembered(leave):
+def test_per_object_memory_is_freed_when_object_is_deleted_or_changes_instance(leave):
     bed = Bed()
     made = [
         bed.group("Team", exactMembers=True),
@@ -87,7 +88,7 @@ def test_of_an_object_that_is_gone_nothing_is_remembered(leave):
     assert not strangers
 
 
-# --- what it is good for -------------------------------------------------------------------------
+# --- Reconciling after a failed status write ------------------------------------------------------
 
 REFUSALS = {
     "the object changed meanwhile": status_answer(409, "Conflict"),
@@ -97,7 +98,7 @@ REFUSALS = {
 
 @pytest.fixture(params=REFUSALS)
 def bed(request):
-    """A bed whose API server takes no status, until `take_statuses`."""
+    """Return a bed in which status writes fail until the test calls `take_statuses`."""
     bed = Bed()
     bed.schema("colour")
     bed.schema("shade", "Group")
@@ -110,29 +111,31 @@ def bed(request):
 
 
 def kept(bed):
-    """Objects of which something is remembered."""
+    """Return the keys of the objects that have a creation not yet recorded in their status."""
     listed = [each for kind in KINDS for each in bed.operator.cache.all(kind)]
     return [each.key for each in listed if bed.operator.pending.get(each)]
 
 
-def test_an_attribute_of_an_account_goes_when_it_is_dropped(bed):
+def test_attribute_removed_from_spec_is_cleared_after_failed_status_write(bed):
     bed.user("alice", displayName="Al", attributes=attributes(colour=["red"]))
     bed.settle()
     assert account(bed)["colour"] == ["red"]
     assert status(bed) == {}
     assert kept(bed) == ["team-a/alice"]
     bed.clock.advance(1)
-    Directory(bed).set_attribute("alice", "first_name", "A")  # no longer as it was created
+    # Edit the account by hand, so that it differs from the account that the operator created.
+    Directory(bed).set_attribute("alice", "first_name", "A")
     take_statuses(bed)
     bed.user("alice", displayName="Al", attributes=[])
     bed.run(60)
     assert "colour" not in account(bed)
-    assert account(bed)["first_name"] == ["A"]  # never the object's
+    # The LldapUser never managed the first name, so the manual value stays.
+    assert account(bed)["first_name"] == ["A"]
     assert status(bed)["managed"] == ["displayName", "email"]
     assert kept(bed) == []
 
 
-def test_a_member_leaves_a_group_that_has_another_name_since(bed):
+def test_deleting_membership_removes_member_from_renamed_group_after_failed_status_write(bed):
     bed.membership("first", "First", name="member")
     bed.settle()
     assert Directory(bed).members("First") == {"first"}
@@ -145,7 +148,7 @@ def test_a_member_leaves_a_group_that_has_another_name_since(bed):
     assert not bed.exists("LldapMembership", "member")
 
 
-def test_a_member_follows_its_groups_name_to_another_group(bed):
+def test_membership_moves_to_new_group_with_its_group_name_after_failed_status_write(bed):
     bed.membership("first", "First", name="member")
     bed.settle()
     take_statuses(bed)
@@ -161,7 +164,7 @@ def test_a_member_follows_its_groups_name_to_another_group(bed):
     assert kept(bed) == []
 
 
-def test_an_attribute_goes_with_its_schema(bed):
+def test_deleting_schema_deletes_attribute_after_failed_status_write(bed):
     bed.schema("badge", deletionPolicy="Delete")
     bed.settle()
     take_statuses(bed)
@@ -171,8 +174,11 @@ def test_an_attribute_goes_with_its_schema(bed):
     assert "badge" not in bed.lldap.snapshot().users.stored
 
 
-def test_a_creation_is_known_though_the_pass_ended_without_a_word():
-    """The first failures of the API server show nowhere: no status is even tried."""
+def test_attribute_removed_from_spec_is_cleared_if_first_reconcile_wrote_no_status():
+    """The first reconcile creates the account and then fails to read the Secret.
+
+    The operator retries the first API server errors silently, so it does not try to write a status.
+    """
     bed = Bed()
     bed.schema("colour")
     bed.secret("pw", FIRST)

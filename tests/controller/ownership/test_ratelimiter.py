@@ -1,4 +1,4 @@
-"""The limit on deletions: how many a minute and namespace, who is told what, and who waits."""
+"""Tests the limit on deletions per minute and namespace, and the queue of waiting deletions."""
 
 import re
 
@@ -24,7 +24,7 @@ def passes(rate_limiter, uid, namespace="team-a"):
     return rate_limiter.take(going(uid, namespace))[0] == 0
 
 
-def test_so_many_a_minute_and_no_more(clock):
+def test_rate_limiter_allows_only_configured_number_of_deletions_per_minute(clock):
     rate_limiter = DeletionRateLimiter(3, clock.monotonic)
     assert [passes(rate_limiter, uid) for uid in "abcde"] == [True, True, True, False, False]
     clock.advance(59.9)
@@ -34,17 +34,17 @@ def test_so_many_a_minute_and_no_more(clock):
     assert rate_limiter.waiting == 0
 
 
-def test_zero_is_no_limit(clock):
+def test_limit_of_zero_allows_unlimited_deletions(clock):
     rate_limiter = DeletionRateLimiter(0, clock.monotonic)
     assert all(passes(rate_limiter, str(number)) for number in range(1000))
 
 
-def test_one_deletion_takes_one_turn_however_often_it_is_tried(clock):
+def test_retried_deletion_counts_once_against_limit(clock):
     rate_limiter = DeletionRateLimiter(1, clock.monotonic)
     assert [passes(rate_limiter, uid) for uid in "aab"] == [True, True, False]
 
 
-def test_who_waits_is_told_its_place_and_its_turn(clock):
+def test_waiting_deletion_is_given_its_queue_position_and_wait_time(clock):
     rate_limiter = DeletionRateLimiter(2, clock.monotonic)
     passes(rate_limiter, "a")
     clock.advance(10)
@@ -59,7 +59,7 @@ def test_who_waits_is_told_its_place_and_its_turn(clock):
     assert raised.value.after == 60.0
 
 
-# --- on a whole operator ---------------------------------------------------------------------
+# --- Tests with a running operator ----------------------------------------------------------------
 
 NAMES = [f"user{number:02}" for number in range(12)]
 
@@ -90,7 +90,7 @@ def place(bed, name):
     return int(found[1])
 
 
-def test_they_go_in_the_order_in_which_they_were_deleted(bed, directory):
+def test_rate_limited_users_are_deleted_in_request_order_per_namespace(bed, directory):
     delete_all(bed)
     assert left(directory) == NAMES[5:]
     assert bed.ready("LldapUser", NAMES[5]) == ("False", "Deleting")
@@ -99,7 +99,8 @@ def test_they_go_in_the_order_in_which_they_were_deleted(bed, directory):
     bed.settle()
     bed.delete("LldapUser", "leaver", "team-b")
     bed.settle()
-    assert not directory.has_user("leaver")  # namespaces do not wait for each other
+    # Each namespace has its own limit, so the deletion in team-b does not wait.
+    assert not directory.has_user("leaver")
     bed.run(61)
     assert left(directory) == NAMES[10:]
     bed.run(61)
@@ -107,7 +108,7 @@ def test_they_go_in_the_order_in_which_they_were_deleted(bed, directory):
     assert not any(bed.exists("LldapUser", name) for name in NAMES)
 
 
-def test_who_waits_costs_nothing(bed):
+def test_waiting_deletions_cause_no_lldap_calls_or_api_writes(bed):
     delete_all(bed)
     bed.clear_logs()
     bed.run(55)
@@ -117,7 +118,7 @@ def test_who_waits_costs_nothing(bed):
     assert "Deleting" in bed.events.reasons()
 
 
-def test_who_is_let_off_holds_up_nobody(bed, directory):
+def test_waiting_deletion_leaves_queue_when_policy_changes_to_retain(bed, directory):
     delete_all(bed)
     bed.user(NAMES[5], deletionPolicy="Retain")
     bed.settle()

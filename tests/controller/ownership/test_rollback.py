@@ -1,4 +1,4 @@
-"""What 0.2.0 does with the recycle bin and with the note of a former owner."""
+"""Tests a rollback to version 0.2.0 while lldap has retained entries and a filled recycle bin."""
 
 import pytest
 
@@ -9,7 +9,7 @@ from tests.support.directory import Directory
 pytestmark = pytest.mark.slow
 
 
-def test_a_rollback_deletes_nothing_and_the_next_upgrade_goes_on(running):
+def test_rollback_to_0_2_0_keeps_recycle_bin_and_next_upgrade_resumes_purging(running):
     bed = Bed(recycle_bin_seconds=100)
     directory = Directory(bed)
     for name in ("taken", "left"):

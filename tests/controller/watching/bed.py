@@ -1,4 +1,4 @@
-"""A small directory that the operator polls."""
+"""Provides a test bed with a few accounts and groups for the tests of polling lldap."""
 
 from dataclasses import replace
 
@@ -9,7 +9,10 @@ POLL = 15
 
 
 class PollingBed(Bed):
-    """Has alice in staff, which wiki includes, and bob and the group sales beside them."""
+    """A test bed that records reconciles and lldap calls.
+
+    The account alice is in the group staff, and bob is in sales. The group wiki includes staff.
+    """
 
     def __init__(self, **rules):
         self.reconciled, self.calls, self.list_seconds = [], [], 0.0
@@ -55,5 +58,5 @@ class PollingBed(Bed):
 
 
 def without_date_filter(call, forward):
-    """lldap on PostgreSQL answers a filter for a date with an error."""
+    """Make a filter on the password date fail, as it does when lldap runs on PostgreSQL."""
     return forward(replace(call, data=call.data.replace(b'"password_modified_date"', b'"none"')))

@@ -1,4 +1,4 @@
-"""Deadlines in wall-clock time hold when the node's clock is stepped forward."""
+"""Tests that wall-clock deadlines are met when the node's clock jumps forward."""
 
 import datetime
 
@@ -26,7 +26,7 @@ class SteppedBed(Bed):
     new_clock = SteppedClock
 
 
-def test_user_and_membership_expire_within_a_minute_of_a_forward_step():
+def test_user_and_membership_expire_within_a_minute_after_clock_jumps_forward():
     bed = SteppedBed()
     directory = Directory(bed)
     expiry = f"{bed.clock.now() + datetime.timedelta(minutes=25):%Y-%m-%dT%H:%M:%SZ}"
@@ -43,7 +43,7 @@ def test_user_and_membership_expire_within_a_minute_of_a_forward_step():
     assert bed.ready("LldapMembership", "guest-family")[1] == "Expired"
 
 
-def test_recycle_bin_locks_out_and_deletes_within_a_minute_of_a_forward_step():
+def test_recycle_bin_locks_out_and_deletes_within_a_minute_after_clock_jumps_forward():
     bed = SteppedBed(deletion_delay_seconds=1200, recycle_bin_seconds=3000)
     directory = Directory(bed)
     bed.group("family")
@@ -74,7 +74,7 @@ def test_key_is_reconciled_again_if_the_clock_is_stepped_during_its_reconcile():
     assert queues.get(wait=False) is None
 
 
-def test_small_gains_add_up_and_a_backward_step_hides_no_later_forward_step():
+def test_clock_step_detection_sums_small_jumps_and_sees_forward_jump_after_backward_jump():
     clock = SteppedClock()
     steps, detected = ClockSteps(clock), []
     for clock.stepped_seconds in (3, 6, 6, -600, 0):

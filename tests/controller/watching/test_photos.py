@@ -1,4 +1,4 @@
-"""Polls leave photos off the wire, and still notice what decides access."""
+"""Tests that polls avoid downloading photos and still detect changes that affect access."""
 
 from dataclasses import replace
 
@@ -19,7 +19,7 @@ DATABASES = pytest.mark.parametrize("hooks", [[], [without_date_filter], [with_o
 
 
 def polling_bed(photo_bytes=480_000, hooks=()):
-    """Six accounts have a photo, the operator's own among them."""
+    """Return a bed in which six accounts have a photo, including the operator's own account."""
     bed = PollingBed()
     bed.lldap.hooks.extend(hooks)
     for name in ("carol", "dave", "erin"):
@@ -40,7 +40,9 @@ def polling_bed(photo_bytes=480_000, hooks=()):
         (480_000, [with_other_spelling], False),
     ],
 )
-def test_an_idle_day_takes_less_than_a_gigabyte(photo_bytes, hooks, is_disabled):
+def test_idle_polling_with_photos_transfers_less_than_a_gigabyte_per_day(
+    photo_bytes, hooks, is_disabled
+):
     bed, sizes = polling_bed(photo_bytes, hooks), []
     bed.user("bob", disabled=is_disabled)
     bed.rest()
@@ -56,9 +58,10 @@ def test_an_idle_day_takes_less_than_a_gigabyte(photo_bytes, hooks, is_disabled)
     assert bed.mutations() + bed.api_writes() == []
 
 
-def test_members_addresses_and_accounts_are_noticed_by_the_next_poll():
+def test_next_poll_detects_member_email_and_account_changes_despite_large_photos():
     bed = polling_bed()
-    bed.list_seconds, declared = 0.15, bed.email("bob")  # lldap loads the photos all the same.
+    # Listing takes time, because lldap loads the photos even if the query does not request them.
+    bed.list_seconds, declared = 0.15, bed.email("bob")
     bed.rest()
     assert bed.operator.poller.interval == POLL
     bed.directory.add("carol", "staff")
@@ -70,7 +73,7 @@ def test_members_addresses_and_accounts_are_noticed_by_the_next_poll():
     assert bed.email("bob") == declared
 
 
-def test_only_an_account_with_a_photo_waits_for_its_attributes():
+def test_attribute_change_is_detected_later_only_for_account_with_photo():
     bed, names = polling_bed(100_000), ("bob", "finn")
     bed.user("finn")
     bed.settle()
@@ -83,7 +86,7 @@ def test_only_an_account_with_a_photo_waits_for_its_attributes():
     assert bed.directory.owner_attr("bob")
 
 
-def test_a_replaced_first_password_is_noticed_by_the_next_poll():
+def test_next_poll_detects_changed_initial_password_of_account_with_photo():
     bed = polling_bed()
     bed.user("finn", passwordPolicy="GenerateOnce")
     bed.settle()
@@ -94,7 +97,7 @@ def test_a_replaced_first_password_is_noticed_by_the_next_poll():
     assert bed.get("LldapUser", "finn")["status"]["passwordState"] == "Changed"
 
 
-def test_an_account_whose_groups_have_changed_is_read_with_its_attributes():
+def test_poll_rereads_photo_of_account_whose_groups_changed():
     bed = polling_bed()
     bed.directory.add("carol", "sales")
     bed.directory.set_attribute("carol", "avatar", picture())
@@ -105,7 +108,9 @@ def test_an_account_whose_groups_have_changed_is_read_with_its_attributes():
 
 @DATABASES
 @pytest.mark.parametrize("poll_seconds", [POLL, 0])
-def test_a_disabled_account_with_a_photo_loses_a_new_password_within_a_minute(hooks, poll_seconds):
+def test_new_password_of_disabled_account_with_photo_is_revoked_within_a_minute(
+    hooks, poll_seconds
+):
     bed = polling_bed(hooks=hooks)
     bed.start(poll_seconds=poll_seconds)
     bed.user("bob", disabled=True)

@@ -1,4 +1,4 @@
-"""A change made in lldap is noticed by the next poll, and concerns only some objects."""
+"""Tests that polling detects changes made in lldap and reconciles only the affected objects."""
 
 import logging
 
@@ -19,7 +19,7 @@ def bed():
     return PollingBed()
 
 
-def test_a_member_added_or_removed_in_lldap_follows_into_the_including_group(bed):
+def test_poll_propagates_member_change_in_lldap_to_group_with_include_groups(bed):
     bed.directory.make_user("carol", "staff")
     bed.run(POLL)
     assert bed.directory.members("wiki") == {"alice", "carol"}
@@ -30,7 +30,7 @@ def test_a_member_added_or_removed_in_lldap_follows_into_the_including_group(bed
     assert bed.directory.members("wiki") == {"alice"}
 
 
-def test_a_changed_address_is_set_back_and_concerns_its_user_alone(bed):
+def test_poll_reverts_changed_email_and_reconciles_only_that_user(bed):
     declared = bed.email("bob")
     bed.set_email("bob", "other@example.org")
     bed.run(POLL)
@@ -38,7 +38,7 @@ def test_a_changed_address_is_set_back_and_concerns_its_user_alone(bed):
     assert bed.reconciled == ["bob"]
 
 
-def test_the_secret_of_a_first_password_goes_when_the_person_has_changed_it(bed):
+def test_poll_deletes_generate_once_secret_after_password_is_changed(bed):
     bed.user("carol", passwordPolicy="GenerateOnce", passwordSecretRef=reference())
     bed.rest()
     assert bed.exists("Secret", "pw")
@@ -47,7 +47,7 @@ def test_the_secret_of_a_first_password_goes_when_the_person_has_changed_it(bed)
     assert not bed.exists("Secret", "pw")
 
 
-def test_an_invitation_is_taken_up(bed):
+def test_poll_adopts_account_after_invitation_is_set_in_lldap(bed):
     bed.directory.make_user("carol", "lldap_strict_readonly")
     bed.user("carol")
     bed.run(100, step=5)
@@ -59,7 +59,7 @@ def test_an_invitation_is_taken_up(bed):
 
 
 @pytest.mark.parametrize("change", ["delete_user alice", "delete_group staff", "remove alice wiki"])
-def test_what_was_deleted_in_lldap_comes_back(bed, change):
+def test_poll_restores_account_group_or_membership_deleted_in_lldap(bed, change):
     verb, *names = change.split()
     getattr(bed.directory, verb)(*names)
     bed.run(POLL + 1)
@@ -67,7 +67,7 @@ def test_what_was_deleted_in_lldap_comes_back(bed, change):
     assert "bob" not in bed.reconciled
 
 
-def test_a_deleted_attribute_comes_back(bed):
+def test_poll_recreates_attribute_deleted_from_lldap_schema(bed):
     bed.schema("room")
     bed.rest()
     with bed.lldap.database() as store:
@@ -76,14 +76,14 @@ def test_a_deleted_attribute_comes_back(bed):
     assert bed.mutations() == ["addUserAttribute"]
 
 
-def test_a_change_that_a_reconcile_has_read_first_still_reaches_the_others(bed):
+def test_poll_propagates_member_change_that_a_reconcile_already_read(bed):
     bed.directory.add("bob", "staff")
     bed.operator.directory.read_user("bob")
     bed.run(POLL)
     assert "bob" in bed.directory.members("wiki")
 
 
-def test_an_address_is_set_back_although_another_reconcile_has_read_the_account_first(bed):
+def test_poll_reverts_email_change_that_a_reconcile_already_read(bed):
     declared = bed.email("bob")
     bed.set_email("bob", "other@example.org")
     bed.operator.directory.read_user("bob")
@@ -91,7 +91,7 @@ def test_an_address_is_set_back_although_another_reconcile_has_read_the_account_
     assert bed.email("bob") == declared
 
 
-def test_a_name_is_set_back_although_another_reconcile_has_read_the_group_first(bed):
+def test_poll_reverts_group_rename_that_a_reconcile_already_read(bed):
     group = bed.operator.directory.mirror.group_by_name("sales")
     bed.operator.directory.client.update_group(group.id, display_name="by hand")
     bed.operator.directory.read_group(group.id)
@@ -100,7 +100,7 @@ def test_a_name_is_set_back_although_another_reconcile_has_read_the_group_first(
 
 
 @pytest.mark.parametrize("annotation", [PAUSED_ANNOTATION, DRY_RUN_ANNOTATION])
-def test_a_poll_changes_nothing_for_an_object_that_is_paused_or_in_dry_run(bed, annotation):
+def test_poll_writes_nothing_to_lldap_for_paused_or_dry_run_user(bed, annotation):
     bed.annotate("LldapUser", "bob", annotation)
     bed.rest()
     bed.set_email("bob", "other@example.org")
@@ -108,7 +108,7 @@ def test_a_poll_changes_nothing_for_an_object_that_is_paused_or_in_dry_run(bed, 
     assert (bed.reconciled, bed.mutations()) == (["bob"], [])
 
 
-def test_an_account_in_the_recycle_bin_is_locked_out_again():
+def test_poll_removes_recycled_account_from_group_it_was_added_to():
     bed = PollingBed(recycle_bin_seconds=86_400)
     bed.delete("LldapUser", "bob")
     bed.rest()
@@ -117,7 +117,7 @@ def test_an_account_in_the_recycle_bin_is_locked_out_again():
     assert bed.directory.members("sales") == set()
 
 
-def test_polls_find_nothing_in_the_operators_own_writes(bed):
+def test_poll_triggers_no_reconcile_for_operators_own_writes(bed):
     bed.secret("pw", b"a good password")
     bed.user("carol", groups=["staff"], passwordPolicy="Manage", passwordSecretRef=reference())
     bed.user("alice", groups=["sales"], displayName="Alice")
@@ -133,7 +133,7 @@ def test_polls_find_nothing_in_the_operators_own_writes(bed):
 
 
 @pytest.mark.parametrize("setting", ["poll_seconds", "resync_seconds"])
-def test_polling_can_be_switched_off(bed, setting):
+def test_polling_is_off_when_poll_seconds_or_resync_seconds_is_zero(bed, setting):
     bed.start(**{setting: 0})
     bed.rest()
     bed.set_email("bob", "other@example.org")
@@ -147,11 +147,13 @@ def test_polling_can_be_switched_off(bed, setting):
     [(0.01, 15, 15), (0.15, 15, 15), (0.5, 15, 50), (2.5, 15, 300), (3.1, 15, 600), (99, 15, 600),
      (0.001, 2, 2), (0.5, 400, 400), (0.5, 900, 600)],
 )  # fmt: skip
-def test_polling_takes_at_most_a_hundredth_of_the_time(read, shortest, interval):
+def test_poll_interval_grows_with_read_time_between_minimum_and_resync_period(
+    read, shortest, interval
+):
     assert poll_interval(read, shortest=shortest, resync_seconds=600) == interval
 
 
-def test_slow_lists_stretch_the_interval_but_one_slow_list_does_not(bed):
+def test_poll_interval_grows_after_repeated_slow_reads_but_not_after_one(bed):
     bed.list_seconds = 2.0
     bed.until(lambda: any(each not in CHECK for each in bed.calls))
     assert bed.operator.poller.interval == POLL
@@ -162,7 +164,7 @@ def test_slow_lists_stretch_the_interval_but_one_slow_list_does_not(bed):
     assert bed.operator.poller.interval == POLL
 
 
-def test_a_disabled_account_is_checked_every_minute_however_slow_the_lists_are(bed):
+def test_disabled_account_is_checked_every_minute_despite_long_poll_interval(bed):
     bed.user("bob", disabled=True)
     bed.list_seconds = 2.0
     bed.run(60, step=5)
@@ -173,7 +175,7 @@ def test_a_disabled_account_is_checked_every_minute_however_slow_the_lists_are(b
     assert bed.directory.members("sales") == set()
 
 
-def test_a_change_that_keeps_coming_back_is_answered_ever_later(bed, caplog):
+def test_repeated_external_change_is_reverted_with_growing_backoff(bed, caplog):
     declared, answers = bed.email("bob"), 0
     for _ in range(3600 // 5):
         if bed.email("bob") == declared:
@@ -184,7 +186,7 @@ def test_a_change_that_keeps_coming_back_is_answered_ever_later(bed, caplog):
     assert len([each for each in caplog.messages if "waits longer before" in each]) == 1
 
 
-def test_changes_that_the_operator_leaves_alone_slow_nothing_down(bed):
+def test_repeated_changes_to_unmanaged_attribute_cause_no_backoff(bed):
     bed.directory.make_attribute("last-login")
     for number in range(3 * FREE_REPEATS):
         bed.directory.set_attribute("bob", "last-login", str(number))
@@ -194,7 +196,7 @@ def test_changes_that_the_operator_leaves_alone_slow_nothing_down(bed):
     assert bed.email("bob") != "other@example.org"
 
 
-def test_two_clusters_that_share_an_lldap_come_to_rest():
+def test_two_clusters_sharing_one_lldap_converge_and_stop_writing():
     first = PollingBed(allow_unmanaged_references=True)
     other = Bed(seed=2)
     other.clock.advance(first.clock.monotonic() - other.clock.monotonic())
@@ -218,7 +220,7 @@ def test_two_clusters_that_share_an_lldap_come_to_rest():
     assert first.mutations() + second.mutations() + first.api_writes() + second.api_writes() == []
 
 
-def test_an_outage_is_logged_once(bed, caplog):
+def test_lldap_outage_emits_one_warning_event_and_at_most_three_log_lines(bed, caplog):
     bed.lldap.hooks.append(refuse)
     with caplog.at_level(logging.INFO):
         bed.run(300, step=5)
@@ -226,4 +228,5 @@ def test_an_outage_is_logged_once(bed, caplog):
     assert [each[0] for each in bed.events.seen if each[1] == "Warning"] == [
         "LldapGroup default--lldap-admin"
     ]
-    assert 2 <= len(caplog.messages) <= 3, caplog.messages  # That event is logged too.
+    # One of the log lines is the Warning event.
+    assert 2 <= len(caplog.messages) <= 3, caplog.messages

@@ -1,4 +1,4 @@
-"""Which key a worker is given, what becomes of it, and who wakes for it."""
+"""Tests the order in which workers take keys, how keys are requeued, and how workers wake up."""
 
 import logging
 import threading
@@ -26,7 +26,7 @@ USER, GROUP, MEMBERSHIP = "LldapUser", "LldapGroup", "LldapMembership"
 
 
 class Pool:
-    """Queues whose keys one thread works on, and what it did."""
+    """A worker pool that runs in the test's thread and records the reconciled keys in `worked`."""
 
     def __init__(self, workers=1):
         self.clock = FakeClock()
@@ -43,7 +43,7 @@ class Pool:
         return DONE
 
     def work(self):
-        """All that is ready now, in order."""
+        """Reconcile every key that is ready, and return all keys reconciled so far, in order."""
         while self.pool.try_step():
             pass
         return self.worked
@@ -54,13 +54,13 @@ def one():
     return Pool()
 
 
-# --- what becomes of a key -----------------------------------------------------------------------
+# --- Requeueing -----------------------------------------------------------------------------------
 
 
 @pytest.mark.parametrize(
     ("order", "seconds"), [("back-off", 30), ("back-off edit", 0), ("edit back-off", 0)]
 )
-def test_an_edit_does_not_wait_for_a_back_off_that_is_queued_with_it(one, order, seconds):
+def test_edit_cancels_backoff_queued_for_same_key(one, order, seconds):
     for cause in order.split():
         if cause == "edit":
             one.queues.add(USER, "people/bob", PRIORITY_CHANGED)
@@ -83,7 +83,7 @@ def test_an_edit_does_not_wait_for_a_back_off_that_is_queued_with_it(one, order,
         ),
     ],
 )
-def test_what_becomes_of_a_key(one, result, failures, due):
+def test_reconcile_result_decides_requeue_delay_and_failure_count(one, result, failures, due):
     queue = one.queues[USER]
     for _ in range(2):
         queue.add_rate_limited("k")
@@ -99,7 +99,7 @@ def test_what_becomes_of_a_key(one, result, failures, due):
     assert queue.head() == (None if due is None else 7)
 
 
-def test_a_reconcile_that_raises_ends_no_worker(one, caplog):
+def test_worker_logs_exception_requeues_key_and_continues(one, caplog):
     def reconcile(what):
         if what == "User bad":
             raise RuntimeError("a fault of the program")
@@ -114,10 +114,10 @@ def test_a_reconcile_that_raises_ends_no_worker(one, caplog):
     assert caplog.records[0].exc_info is not None
 
 
-# --- which key comes next ------------------------------------------------------------------------
+# --- Priorities -----------------------------------------------------------------------------------
 
 
-def test_what_somebody_changed_comes_first_and_no_kind_waits_for_another(one):
+def test_changed_objects_run_before_listed_objects_and_no_kind_starves(one):
     for number in range(50):
         one.queues.add(USER, str(number), PRIORITY_CHANGED)
         one.queues.add(GROUP, f"listed-{number}", PRIORITY_LISTED)
@@ -128,14 +128,14 @@ def test_what_somebody_changed_comes_first_and_no_kind_waits_for_another(one):
     assert not any("listed" in each for each in worked[:53])
 
 
-def test_of_what_nobody_waits_for_the_named_comes_before_who_names_it(one):
+def test_listed_objects_run_in_order_groups_users_memberships(one):
     for kind in (MEMBERSHIP, USER, GROUP):
         for number in range(2):
             one.queues.add(kind, str(number), PRIORITY_LISTED)
     assert one.work() == [f"{kind} {n}" for kind in ("Group", "User", "Membership") for n in (0, 1)]
 
 
-def test_after_a_change_the_others_have_few_workers_for_a_moment():
+def test_low_priority_work_is_briefly_limited_to_one_worker_after_a_change():
     eight = Pool(workers=8)
     for number in range(20):
         eight.queues.add(USER, str(number), PRIORITY_LISTED)
@@ -146,7 +146,7 @@ def test_after_a_change_the_others_have_few_workers_for_a_moment():
     assert sum(eight.queues.get(wait=False) is not None for _ in range(20)) == 6
 
 
-def test_what_follows_from_the_operators_own_work_slows_nobody_down():
+def test_key_added_without_overtake_does_not_throttle_low_priority_work():
     queues = Pool(workers=8).queues
     for number in range(20):
         queues.add(USER, str(number), PRIORITY_LISTED)
@@ -155,7 +155,7 @@ def test_what_follows_from_the_operators_own_work_slows_nobody_down():
     assert sum(queues.get(wait=False) is not None for _ in range(20)) == 7
 
 
-def test_who_waited_for_lldap_comes_soon_after_the_others():
+def test_user_deferred_by_lldap_outage_is_reconciled_right_after_the_other_users():
     bed = Bed()
     for number in range(5):
         bed.user(f"user{number}")
@@ -177,11 +177,12 @@ def test_who_waited_for_lldap_comes_soon_after_the_others():
 
 
 class Threads(Pool):
-    """Real workers; the clock is still the test's."""
+    """A worker pool with real threads and a fake clock."""
 
     def __init__(self, workers):
         super().__init__(workers)
-        self.guard = threading.Lock()  # guards the next three
+        # This lock guards `inside`, `most` and `held`.
+        self.guard = threading.Lock()
         self.inside = Counter()
         self.most = 0
         self.held = set()
@@ -214,7 +215,7 @@ class Threads(Pool):
         self.until(lambda: self.clock.waiters == len(self.loops))
 
     def hold(self, count, priority):
-        """Give them so many keys that they do not finish."""
+        """Enqueue `count` keys whose reconciles block until `released` is set."""
         names = [f"held-{number}" for number in range(count)]
         self.held |= {f"User {name}" for name in names}
         for name in names:
@@ -239,7 +240,7 @@ def threads(request):
     made.end()
 
 
-def test_a_delayed_key_is_worked_on_when_it_is_due_and_not_before(threads):
+def test_delayed_key_is_reconciled_when_due_and_not_before(threads):
     threads.queues[USER].add_after("late", 50)
     threads.all_wait()
     threads.queues[GROUP].add_after("early", 5)
@@ -251,8 +252,8 @@ def test_a_delayed_key_is_worked_on_when_it_is_due_and_not_before(threads):
     threads.until(lambda: threads.worked == ["Group early"])
 
 
-def test_who_goes_to_work_leaves_the_wait_for_the_next_delayed_key_to_another(threads):
-    """The only one that knew of it is busy: somebody else must be up when it is due."""
+def test_idle_worker_takes_delayed_key_while_other_workers_are_busy(threads):
+    """The worker that was waiting for the delayed key may be busy when that key is due."""
     threads.all_wait()
     threads.queues[USER].add_after("delayed", 5)
     threads.all_wait()
@@ -263,7 +264,7 @@ def test_who_goes_to_work_leaves_the_wait_for_the_next_delayed_key_to_another(th
 
 
 @pytest.mark.parametrize("threads", [8], indirect=True)
-def test_a_change_finds_a_free_worker_among_any_number_of_others(threads):
+def test_one_worker_stays_free_for_changes_during_low_priority_backlog(threads):
     threads.hold(50, PRIORITY_LISTED)
     threads.until(lambda: threads.working() == 7)
     threads.queues.add(GROUP, "changed", PRIORITY_CHANGED)
@@ -273,7 +274,7 @@ def test_a_change_finds_a_free_worker_among_any_number_of_others(threads):
 
 
 @pytest.mark.parametrize("threads", [8], indirect=True)
-def test_a_change_of_what_is_queued_finds_the_free_worker_too(threads):
+def test_reserved_worker_takes_queued_key_when_its_priority_is_raised(threads):
     threads.hold(8, PRIORITY_LISTED)
     threads.until(lambda: threads.working() == 7 and threads.clock.waiters == 1)
     threads.queues.add(USER, "held-7", PRIORITY_CHANGED)
@@ -281,7 +282,7 @@ def test_a_change_of_what_is_queued_finds_the_free_worker_too(threads):
 
 
 @pytest.mark.parametrize("threads", [8], indirect=True)
-def test_all_come_back_to_the_others_when_the_moment_after_a_change_is_over(threads):
+def test_workers_resume_low_priority_work_when_throttling_after_a_change_ends(threads):
     threads.queues.add(GROUP, "changed", PRIORITY_CHANGED)
     threads.until(lambda: threads.worked == ["Group changed"])
     threads.hold(20, PRIORITY_LISTED)
@@ -291,7 +292,7 @@ def test_all_come_back_to_the_others_when_the_moment_after_a_change_is_over(thre
 
 
 @pytest.mark.parametrize("_round", range(5))
-def test_no_key_is_lost_whatever_comes_when(threads, _round):
+def test_concurrent_workers_process_all_immediate_and_delayed_keys(threads, _round):
     for number in range(200):
         queue = threads.queues[USER if number % 2 else GROUP]
         if number % 3:

@@ -1,4 +1,4 @@
-"""Who is looked at again when something happens, and who is not."""
+"""Tests which objects the informer event handlers enqueue for each event, and at which priority."""
 
 import pytest
 
@@ -30,7 +30,7 @@ def watched():
 @pytest.mark.parametrize(
     ("initial", "priority"), [(True, PRIORITY_LISTED), (False, PRIORITY_CHANGED)]
 )
-def test_an_object_that_comes_is_looked_at_and_first_if_somebody_just_made_it(
+def test_added_object_is_enqueued_with_high_priority_unless_from_initial_list(
     watched, initial, priority
 ):
     watched.put(LLDAP_USER, new(LLDAP_USER, "alice", "a", {"username": "alice"}), initial=initial)
@@ -48,8 +48,10 @@ ASKED = {
 
 @pytest.mark.parametrize("echo", [False, True])
 @pytest.mark.parametrize("parts", ASKED.values(), ids=ASKED)
-def test_what_a_person_asks_for_comes_first(watched, parts, echo):
-    """Even if a list shows it together with a later write of ours."""
+def test_spec_change_deletion_or_control_annotation_enqueues_with_high_priority(
+    watched, parts, echo
+):
+    """This also holds when a relist delivers the change together with the operator's own write."""
     alice = watched.user("alice")
     watched.told()
     watched.change(LLDAP_USER, alice, echo=echo, **parts)
@@ -63,7 +65,7 @@ WRITTEN = {
 
 
 @pytest.mark.parametrize("parts", WRITTEN.values(), ids=WRITTEN)
-def test_what_another_operator_writes_is_looked_at_later(watched, parts):
+def test_status_or_finalizer_write_by_other_client_enqueues_with_low_priority(watched, parts):
     alice = watched.user("alice")
     watched.told()
     watched.change(LLDAP_USER, alice, **parts)
@@ -71,7 +73,7 @@ def test_what_another_operator_writes_is_looked_at_later(watched, parts):
 
 
 @pytest.mark.parametrize("parts", WRITTEN.values(), ids=WRITTEN)
-def test_our_own_write_makes_no_work(watched, parts):
+def test_operators_own_status_or_finalizer_write_enqueues_nothing(watched, parts):
     alice = watched.user("alice")
     watched.told()
     watched.change(LLDAP_USER, alice, echo=True, **parts)
@@ -87,14 +89,14 @@ NOTHING = {
 
 
 @pytest.mark.parametrize("parts", NOTHING.values(), ids=NOTHING)
-def test_what_does_not_concern_us_makes_no_work(watched, parts):
+def test_irrelevant_metadata_change_enqueues_nothing(watched, parts):
     alice = watched.user("alice")
     watched.told()
     watched.change(LLDAP_USER, alice, **parts)
     assert watched.told() == {}
 
 
-def test_an_object_that_goes_is_forgotten(watched):
+def test_deleted_object_is_reported_as_gone_and_not_enqueued(watched):
     alice = watched.user("alice")
     watched.told()
     watched.delete(LLDAP_USER, alice)
@@ -105,7 +107,7 @@ def test_an_object_that_goes_is_forgotten(watched):
 # --- other instances -----------------------------------------------------------------------------
 
 
-def test_objects_of_other_instances_make_no_work(watched):
+def test_events_for_objects_of_other_instances_enqueue_nothing(watched):
     foreign = new(LLDAP_USER, "alice", "a", {"username": "alice"})
     foreign["metadata"]["labels"] = {INSTANCE_LABEL: "other"}
     watched.membership("alice", "Team")
@@ -117,7 +119,7 @@ def test_objects_of_other_instances_make_no_work(watched):
     assert watched.told() == {}
 
 
-def test_a_label_that_comes_goes_and_comes_back(watched):
+def test_changing_instance_label_enqueues_user_its_competitor_and_memberships(watched):
     alice = new(LLDAP_USER, "alice", "a", {"username": "alice"})
     alice["metadata"]["labels"] = {INSTANCE_LABEL: "other"}
     watched.put(LLDAP_USER, alice)
@@ -132,18 +134,20 @@ def test_a_label_that_comes_goes_and_comes_back(watched):
     alice = watched.change(LLDAP_USER, alice, metadata={"labels": {INSTANCE_LABEL: "other"}})
     assert watched.woken() == {"User a/alice", "User b/alice", "Membership a/alice-team"}
     alice = watched.change(LLDAP_USER, alice, echo=True, status={"instance": None})
-    assert "User b/alice" in watched.woken()  # released: its mark is off only now
+    # The owner attribute is removed only when the object is released, so the competing LldapUser
+    # must be enqueued again now.
+    assert "User b/alice" in watched.woken()
     watched.change(LLDAP_USER, alice, metadata=labels)
     assert watched.woken() == {"User a/alice", "User b/alice", "Membership a/alice-team"}
     watched.delete(LLDAP_USER, rival)
     assert watched.woken() == {"User a/alice", "Membership a/alice-team"}
 
 
-# --- rivals --------------------------------------------------------------------------------------
+# --- Objects that compete for the same name in lldap ----------------------------------------------
 
 
-def test_a_holder_whose_deletion_begins_wakes_the_loser_too(watched):
-    """While nobody holds the target, an object that is being deleted no longer counts."""
+def test_starting_deletion_of_user_enqueues_user_with_same_username(watched):
+    """A terminating object does not compete for an account that has no owner yet."""
     holder = watched.user("alice", "a")
     watched.user("alice", "b")
     watched.told()
@@ -153,7 +157,7 @@ def test_a_holder_whose_deletion_begins_wakes_the_loser_too(watched):
     assert watched.woken() == {"User b/alice"}
 
 
-def test_a_renamed_group_wakes_who_wants_its_old_name_and_members_of_both(watched):
+def test_renaming_group_enqueues_groups_and_memberships_of_old_and_new_name(watched):
     team = watched.group("Team")
     watched.group("team", "b")
     watched.group("Crew", "b")
@@ -178,7 +182,7 @@ def test_a_renamed_group_wakes_who_wants_its_old_name_and_members_of_both(watche
         {"metadata": {"labels": {"team": "blue"}}},
     ],
 )
-def test_a_rival_is_left_alone_while_the_holder_stays(watched, parts):
+def test_email_or_label_change_does_not_enqueue_user_with_same_username(watched, parts):
     holder = watched.user("alice", "a")
     watched.user("alice", "b")
     watched.told()
@@ -186,7 +190,7 @@ def test_a_rival_is_left_alone_while_the_holder_stays(watched, parts):
     assert "User b/alice" not in watched.woken()
 
 
-def test_memberships_of_one_pair_are_rivals(watched):
+def test_deleting_membership_enqueues_duplicate_for_same_user_and_group(watched):
     first = watched.membership("alice", "Team")
     watched.membership("Alice", "TEAM", name="second")
     watched.membership("alice", "Crew")
@@ -198,7 +202,7 @@ def test_memberships_of_one_pair_are_rivals(watched):
 # --- memberships of users and groups -------------------------------------------------------------
 
 
-def test_only_what_a_person_did_lets_others_overtake_who_waits_for_a_first_turn(watched):
+def test_operators_own_status_write_enqueues_memberships_without_overtaking(watched):
     watched.membership("alice", "team")
     alice = watched.user("alice")
     assert watched.quietly == set()
@@ -211,7 +215,9 @@ def test_only_what_a_person_did_lets_others_overtake_who_waits_for_a_first_turn(
 
 
 @pytest.mark.parametrize(("kind", "name"), [(LLDAP_USER, "alice"), (LLDAP_GROUP, "team")])
-def test_memberships_are_woken_when_an_end_comes_goes_or_becomes_another(watched, kind, name):
+def test_memberships_are_enqueued_when_their_user_or_group_appears_changes_or_goes(
+    watched, kind, name
+):
     watched.membership("alice", "team")
     watched.membership("bob", "crew")
     field = "username" if kind is LLDAP_USER else "displayName"
@@ -242,7 +248,7 @@ def names(*attributes):
     return [{"name": name, "value": ["x"]} for name in attributes]
 
 
-def test_a_schema_that_becomes_ready_or_goes_wakes_who_names_it(watched):
+def test_schema_creation_readiness_and_deletion_enqueue_users_with_that_attribute(watched):
     watched.user("alice", attributes=names("Phone"))
     watched.user("bob", attributes=names("fax"))
     watched.group("Team", attributes=names("phone"))
@@ -259,7 +265,7 @@ def test_a_schema_that_becomes_ready_or_goes_wakes_who_names_it(watched):
     assert watched.woken() == {"User a/alice"}
 
 
-def test_an_attribute_that_is_named_anew_wakes_no_schema(watched):
+def test_adding_attribute_to_user_spec_does_not_enqueue_schema(watched):
     alice = watched.user("alice")
     watched.schema("phone")
     watched.membership("alice", "Team")
@@ -268,7 +274,7 @@ def test_an_attribute_that_is_named_anew_wakes_no_schema(watched):
     assert watched.woken() == {"User a/alice"}
 
 
-def test_a_schema_that_goes_wakes_its_rivals_and_its_twin_of_another_type(watched):
+def test_deleting_schema_enqueues_user_and_group_schemas_with_same_attribute_name(watched):
     first = watched.schema("phone")
     watched.schema("Phone", namespace="b")
     watched.schema("phone", target="Group")
@@ -281,7 +287,7 @@ def test_a_schema_that_goes_wakes_its_rivals_and_its_twin_of_another_type(watche
 # --- Secrets -------------------------------------------------------------------------------------
 
 
-def test_a_secret_concerns_the_users_that_name_it(watched):
+def test_secret_event_enqueues_only_users_that_take_their_password_from_it(watched):
     watched.user("alice", passwordSecretRef={"name": "s", "key": "k"})
     watched.user("bob", passwordSecretRef={"name": "other", "key": "k"})
     watched.user("carol", "b", passwordSecretRef={"name": "s", "key": "k"})
@@ -292,7 +298,7 @@ def test_a_secret_concerns_the_users_that_name_it(watched):
         assert watched.told() == {("User", "a/alice"): PRIORITY_CHANGED}
 
 
-def test_at_the_start_the_users_come_by_themselves(watched):
+def test_secret_in_initial_list_enqueues_no_user(watched):
     watched.user("alice", passwordSecretRef={"name": "s", "key": "k"})
     watched.told()
     watched.secret("s", initial=True)
