@@ -262,7 +262,7 @@ class _Reading:
         if isinstance(groups, str) and not re.search("[,;|]", groups):
             groups = [groups]
         if not isinstance(groups, list):
-            record.left_out('it is no list, as ["family", "friends"] is', "groups")
+            record.left_out('it must be a list, such as ["family", "friends"]', "groups")
             return
         for group in groups:
             if isinstance(group, str):
@@ -271,7 +271,7 @@ class _Reading:
                 elif name := mended(group):
                     self._members[self._group(name)].add(user)
             elif group is not None:
-                record.left_out("one of them is no name", "groups")
+                record.left_out("an entry is not a group name in double quotes", "groups")
 
     def _group(self, name: str) -> str:
         """Return the normalized name of a group that appears in a user's `groups`.
@@ -377,7 +377,7 @@ def _password(folder: BootstrapFolder, field: str, given: object) -> bytes:
     Raises NoFile if the password cannot be read or is not usable.
     """
     if not isinstance(given, str):
-        raise NoFile("it is no text")
+        raise NoFile("it must be text in double quotes")
     if why := why_unclear(given):
         raise NoFile(why)
     if field == "password_file":

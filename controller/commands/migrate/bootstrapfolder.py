@@ -75,7 +75,7 @@ class Record:
         if value is None:
             return None
         if not isinstance(value, str):
-            self.left_out("it is no text", name)
+            self.left_out("it must be text in double quotes", name)
             return None
         if why := why_unclear(value):
             self.left_out(why, name)

@@ -140,7 +140,8 @@ class References:
                         if _is_transfer(first, each)
                         else self._findings.mistake
                     )
-                    report(each, path, f"{first.where(path)} declares the same: keep one")
+                    why = "declares the same name in lldap: keep one of the two objects"
+                    report(each, path, f"{first.where(path)} {why}")
         return claims
 
     def _check_addresses(self) -> None:
@@ -297,7 +298,10 @@ class References:
         key, group = user_key(user_name), self._groups.get(group_key(str(group_name)))
         spares = group and is_exact(group.resource) and group.resource.namespace == namespace
         if spares and key not in self._claims[LLDAP_USER] and not self._allow_external:
-            why = f"no LldapUser has the username {quoted(user_name)}: this only keeps a member in"
+            why = (
+                f"no LldapUser has the username {quoted(user_name)}, so this LldapMembership only "
+                "stops exactMembers from removing that account from the group"
+            )
             self._findings.warning(membership, path, why)
             return
         user = self._find(LLDAP_USER, key, membership, path, user_name)
@@ -334,11 +338,11 @@ class References:
                     filter(None, (self._home, virtual_name(self._instance, key.strip())))
                 )
                 self._findings.mistake(
-                    group, "metadata.name", f"the object of this built-in group is {right}"
+                    group, "metadata.name", f"the LldapGroup of this built-in group must be {right}"
                 )
             for field in filter(group.resource.spec.get, ("attributes", "deletionPolicy")):
                 self._findings.mistake(
-                    group, f"spec.{field}", "a built-in group has none: remove it"
+                    group, f"spec.{field}", "a built-in group cannot have this field: remove it"
                 )
         for path, name in _entries(group, "includeGroups", str):
             if (included := self._find_group(group, path, name)) and _knows_namespaces(group):

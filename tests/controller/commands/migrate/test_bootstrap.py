@@ -122,11 +122,11 @@ def test_of_two_objects_for_one_user_the_later_counts_and_the_other_is_reported(
     ("fields", "says"),
     [
         ({"email": None}, "it has no email"),
-        ({"email": ["x"]}, "it is no text"),
+        ({"email": ["x"]}, "it must be text in double quotes"),
         ({"id": None}, "it has no id"),
         ({"id": 10001.0}, "a spreadsheet may have changed this number"),
-        ({"groups": "devs, ops"}, 'it is no list, as ["family", "friends"] is'),
-        ({"groups": [["devs"]]}, "one of them is no name"),
+        ({"groups": "devs, ops"}, 'it must be a list, such as ["family", "friends"]'),
+        ({"groups": [["devs"]]}, "an entry is not a group name"),
         ({"id": "Admin"}, "it is the operator's own account"),
     ],
 )
@@ -244,7 +244,7 @@ def test_a_jpeg_becomes_the_avatar(folder):
         ({"avatar_file": "large.jpg"}, ["make the picture smaller"]),
         ({"avatar_file": "nowhere.jpg"}, ["is not here"]),
         ({"avatar_file": "a\0b"}, ["the file that it names"]),
-        ({"avatar_file": []}, ["it is no text"]),
+        ({"avatar_file": []}, ["it must be text in double quotes"]),
         ({"avatar_url": "https://example.org/a.jpg"}, ["avatar_url of user"]),
         ({"gravatar_avatar": "true"}, ["gravatar_avatar of user"]),
         ({"avatar_file": "", "avatar_url": "", "gravatar_avatar": "false"}, []),

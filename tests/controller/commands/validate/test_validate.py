@@ -78,7 +78,7 @@ MISTAKES = {
         READERS,
         group("top", includeGroups=["lldap_admin"], allowedNamespaces=["home"]),
     ],
-    "the object of this built-in group is": [group("admins", **ADMINS)],
+    "the LldapGroup of this built-in group must be": [group("admins", **ADMINS)],
     "cycle a → b → a": [group("a", includeGroups=["b"]), group("b", includeGroups=["A"])],
     "more than 8 levels": chain(9),
     "more than 1,000 groups": chain(1002)[::-1],
@@ -100,7 +100,10 @@ WARNINGS = {
     "filter by memberOf": [group("g", displayName=" Crew")],
     "/dry-run": [user("a", None, {"annotations": {f"{GROUP}/dryrun": "true"}})],
     "does not belong in labels": [user("a", None, {"labels": {f"{GROUP}/paused": "true"}})],
-    "only keeps a member in": [group("g", exactMembers=True), membership("admin", "g")],
+    "only stops exactMembers from removing": [
+        group("g", exactMembers=True),
+        membership("admin", "g"),
+    ],
     'take "g" out of its spec.groups': [
         group("g"),
         user("a", groups=["G"]),
