@@ -125,7 +125,7 @@ class ControlPlane:
     methods.
     """
 
-    def __init__(self, assets: Path, *, start_seconds: float = 60.0) -> None:
+    def __init__(self, assets: Path, *, start_seconds: float = 300.0) -> None:
         self.admin = _new_user("admin", "system:masters")
         self.operator = _new_user(
             f"system:serviceaccount:{OPERATOR_NAMESPACE}:lldap-operator",

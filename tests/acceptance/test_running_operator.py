@@ -84,6 +84,7 @@ def test_standby_takes_over_when_leader_stops_and_both_serve_metrics(tmp_path):
             replicas.append(Replica(name, tmp_path / name, environ))
         first, second = replicas
         stack.enter_context(running(first))
+        first.wait_ready()
         first.wait_working()
         stack.enter_context(running(second))
         second.wait_ready()

@@ -12,7 +12,7 @@ from tests.support.docpages import ROOT
 from tests.support.helm import HELM
 from tests.support.kustomize import KUBECTL
 
-SECONDS = 90.0
+SECONDS = 300.0  # This only ends a command that hangs, even on a busy machine.
 FORWARDED = "http://localhost:17170"
 POD_SETTINGS = "pod-settings"  # a file with what the Pod has from its ConfigMap
 

@@ -27,6 +27,8 @@ NO_SERVER = (
     "(make envtest builds one)"
 )
 CALL_SECONDS = 10.0
+START_SECONDS = 300.0
+"""How long to wait for a process to start. Only a hang reaches this, even on a busy machine."""
 
 NAMESPACES = "/api/v1/namespaces"
 

@@ -15,7 +15,7 @@ from controller.process.clock import SystemClock
 from sandbox.controlplane import free_ports
 from sandbox.lldap.http import LldapServer
 from sandbox.lldap.server import Lldap
-from tests.support.envtest import wait_until
+from tests.support.envtest import START_SECONDS, wait_until
 from tests.support.lldap_session import ADMIN_PASSWORD, simple_login
 
 HASH_KEY = "k" * 32
@@ -165,7 +165,7 @@ class Replica:
         """/metrics in plain text."""
         return requests.get(f"http://127.0.0.1:{self.metrics_port}/metrics", timeout=10.0).text
 
-    def wait_ready(self, seconds=30.0):
+    def wait_ready(self, seconds=START_SECONDS):
         """Until the readiness probe says so."""
         wait_until(lambda: self.probe("/readyz") == 200 or not self.running, "readiness", seconds)
         assert self.running, self.text()[-3000:]

@@ -6,8 +6,9 @@ import enum
 import threading
 from urllib.parse import urlsplit
 
+from tests.support.envtest import START_SECONDS
+
 PIECE = 64 * 1024
-START_SECONDS = 10.0
 
 
 class Way(enum.Enum):

@@ -62,7 +62,7 @@ class Installation(Kubectl):
         replica = Replica(name, self._folder / name, self._environ | environ)
         self._stack.callback(replica.kill)
         replica.start()
-        replica.wait_ready(SECONDS)
+        replica.wait_ready()
         return replica
 
     @contextmanager

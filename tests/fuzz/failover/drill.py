@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from tests.fuzz.failover.bed import NAMES
 from tests.fuzz.failover.faults import KILLED, DisturbedError
 from tests.fuzz.failover.history import violations
-from tests.support.envtest import wait_until
+from tests.support.envtest import START_SECONDS, wait_until
 from tests.support.proxy import Way
 
 # Beside what the election itself may take: the requests, and a machine with two cores.
@@ -75,8 +75,11 @@ class Drill:
     def _ready(self):
         """Until there is a leader that has written, and another replica that waits."""
         bed = self._bed
-        ready = bed.replicas.values()
-        self._until(lambda: all(each.probe("/readyz") == 200 for each in ready), "two", *NAMES)
+
+        def have_started():
+            return all(each.probe("/readyz") == 200 for each in bed.replicas.values())
+
+        self._until(have_started, "both replicas have started", *NAMES, seconds=START_SECONDS)
         now = time.monotonic()
         self._until(lambda: self._works(bed.holder, now), "a leader that works", *NAMES)
         return bed.holder
@@ -92,7 +95,7 @@ class Drill:
         since = max(each.at for each in self._bed.holders if each.replica == holder)
         return since > after and self._has_written(holder, since)
 
-    def _until(self, condition, what, *alive):
+    def _until(self, condition, what, *alive, seconds=SECONDS):
         """Wait for a condition, in which these replicas are to stay alive."""
 
         def decided():
@@ -101,7 +104,7 @@ class Drill:
             return condition()
 
         try:
-            wait_until(decided, what, SECONDS)
+            wait_until(decided, what, seconds)
         except AssertionError as error:
             raise AssertionError(f"{error}\n{self._last_words()}") from None
 
