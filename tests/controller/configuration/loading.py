@@ -1,4 +1,4 @@
-"""Loads a configuration from a few variables on top of the required ones."""
+"""Helpers that load a configuration from the required variables plus a test's own variables."""
 
 import pytest
 

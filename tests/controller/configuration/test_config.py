@@ -1,3 +1,5 @@
+"""Tests for loading the configuration from environment variables, flags and defaults."""
+
 import argparse
 import dataclasses
 
@@ -16,7 +18,7 @@ from tests.support.certificates import Authority
 
 
 def everything(folder):
-    """Each variable set to something that is not its default."""
+    """Return an environment in which every setting but LLDAP_CA_FILE differs from its default."""
     for name, content in {"password": "from-file\n", "key": "k" * 32}.items():
         (folder / name).write_text(content)
     Authority("ca").issue(folder / "tls.crt", folder / "tls.key")
@@ -65,7 +67,7 @@ def everything(folder):
     }
 
 
-def test_every_variable_can_be_set_by_environment(tmp_path):
+def test_load_reads_settings_from_environment_variables(tmp_path):
     config = load(everything(tmp_path), {}, DETECTED)
 
     assert config.lldap_url == "https://ldap.example.com/sub"
@@ -81,7 +83,7 @@ def test_every_variable_can_be_set_by_environment(tmp_path):
     assert same == ["lldap_ca_file"]
 
 
-def test_defaults_follow_what_they_depend_on():
+def test_default_lease_name_and_namespaces_derive_from_instance_and_pod_namespace():
     config = made(LLDAP_INSTANCE="home", POD_NAMESPACE="ops", WORKERS="")
 
     assert config.workers == 16, "an empty text is as good as none"
@@ -90,7 +92,7 @@ def test_defaults_follow_what_they_depend_on():
     assert Times.of(config).usable == 14.0
 
 
-def test_a_flag_wins_over_the_environment():
+def test_flag_overrides_environment_variable():
     environ = {**ENOUGH, "WORKERS": "3", "LLDAP_INSTANCE": "home"}
 
     config = load(environ, {"workers": "5", "lldap_instance": None}, DETECTED)
@@ -105,22 +107,22 @@ def parsed(*arguments):
     return vars(parser.parse_args(arguments))
 
 
-def test_the_value_of_a_flag_arrives():
+def test_load_reads_settings_from_parsed_command_line_flags():
     config = load(ENOUGH, parsed("--lldap-url", "http://other", "--workers=7"), DETECTED)
     assert (config.lldap_url, config.workers) == ("http://other", 7)
 
 
-def test_a_password_on_the_command_line_is_refused_without_quoting_it():
+def test_admin_password_flag_is_rejected_without_quoting_password():
     found = mistakes(parsed(f"--lldap-admin-password={SECRET}"))
     assert "into LLDAP_ADMIN_PASSWORD_FILE" in found["LLDAP_ADMIN_PASSWORD"]
 
 
-def test_no_secret_is_in_the_repr():
+def test_config_repr_omits_admin_password():
     assert SECRET not in repr(made())
     assert "lldap_url='http://lldap:17170'" in repr(made())
 
 
-def test_all_mistakes_are_reported_at_once_by_name():
+def test_config_error_lists_every_invalid_variable_by_name():
     found = mistakes(
         LLDAP_URL="ldap://x", LLDAP_INSTANCE="Upper", WORKERS="0", LLDAP_ADOPTION="sometimes"
     )
@@ -129,14 +131,14 @@ def test_all_mistakes_are_reported_at_once_by_name():
     assert "Always, IfUnprivileged, Never" in found["LLDAP_ADOPTION"]
 
 
-def test_one_mistake_is_not_reported_for_all_that_depend_on_it():
+def test_config_error_omits_variables_whose_default_derives_from_invalid_variable():
     assert list(mistakes(POD_NAMESPACE="Not a name", LLDAP_INSTANCE="x_y")) == [
         "LLDAP_INSTANCE",
         "POD_NAMESPACE",
     ]
 
 
-def test_the_message_says_what_to_write():
+def test_config_error_explains_missing_required_variables():
     with pytest.raises(ConfigError) as caught:
         load({}, {}, DETECTED)
 
@@ -145,7 +147,7 @@ def test_the_message_says_what_to_write():
     assert "LLDAP_ADMIN_PASSWORD_FILE: is not set, nor is LLDAP_ADMIN_PASSWORD." in text
 
 
-def test_the_surroundings_are_detected(tmp_path):
+def test_detect_chooses_different_defaults_inside_and_outside_cluster(tmp_path):
     file = tmp_path / "namespace"
     file.write_text("lldap-system\n")
 
@@ -159,7 +161,7 @@ def test_the_surroundings_are_detected(tmp_path):
     assert made(outside).pod_namespace == "default"
 
 
-def test_a_watched_namespace_that_may_be_misspelt_is_named(bed):
+def test_empty_namespaces_lists_watched_namespace_without_objects(bed):
     bed.user("alice")
     operator = bed.start(settings={"namespaces": frozenset({"lldap-system", "team-a", "taem-b"})})
     bed.settle()

@@ -1,4 +1,4 @@
-"""Any environment, flags and files give a configuration or a list of mistakes, no other error."""
+"""Fuzz tests that `load` returns a Config or raises ConfigError, and never quotes a secret."""
 
 import tempfile
 from pathlib import Path
@@ -10,7 +10,8 @@ from controller.configuration.config import VARIABLES, Config, ConfigError, load
 
 CANARY = "S3cr3t-CANARY"
 NAMES = [name.upper() for name in VARIABLES]
-# The environment holds no NUL, and what is no UTF-8 comes as lone surrogates.
+# An environment variable cannot contain NUL. Python decodes invalid UTF-8 in a variable to lone
+# surrogates, so the generated texts include surrogates.
 TEXTS = st.text(st.characters(exclude_characters="\0"), max_size=40)
 NEAR = st.sampled_from(
     [
@@ -26,7 +27,11 @@ DETECTED = {"pod_namespace": "lldap-system", "pod_name": "operator-0"}
 
 
 def mistakes(environ, flags):
-    """The message about mistakes, empty for a valid configuration."""
+    """Return the text of the ConfigError, or "" if the configuration is valid.
+
+    If the error names no variable or an unknown variable, return a text that contains CANARY, so
+    that the calling test fails.
+    """
     try:
         config = load({"LLDAP_URL": "http://lldap", **environ}, flags, DETECTED)
     except ConfigError as error:
@@ -39,7 +44,7 @@ def mistakes(environ, flags):
     st.dictionaries(st.sampled_from(NAMES), VALUES, max_size=8),
     st.dictionaries(st.sampled_from([name.lower() for name in NAMES]), VALUES, max_size=5),
 )
-def test_any_environment_and_flags(environ, flags):
+def test_load_neither_crashes_nor_leaks_password_on_random_variables_and_flags(environ, flags):
     assert CANARY not in mistakes({"LLDAP_ADMIN_PASSWORD": CANARY, **environ}, flags)
 
 
@@ -47,7 +52,7 @@ FILES = sorted(name for name in NAMES if name.endswith("_FILE"))
 
 
 @given(st.sampled_from(FILES), st.binary(max_size=80))
-def test_any_content_of_a_file(name, content):
+def test_load_neither_crashes_nor_leaks_content_on_random_files(name, content):
     with tempfile.TemporaryDirectory() as folder:
         path = Path(folder) / "file"
         path.write_bytes(CANARY.encode() + content)

@@ -1,4 +1,4 @@
-"""Which texts are taken, and which are refused."""
+"""Tests for the values that each configuration variable accepts and rejects."""
 
 import pytest
 from cryptography.hazmat.primitives import serialization
@@ -9,17 +9,17 @@ from tests.controller.configuration.loading import DETECTED, SECRET, made, mista
 from tests.support.certificates import Authority
 
 
-def test_urls_that_are_taken():
+def test_valid_lldap_url_is_accepted_and_trailing_slash_is_stripped():
     for url in ("http://lldap:17170", "HTTPS://lldap/sub/", "http://[::1]:17170/"):
         assert made(LLDAP_URL=url).lldap_url == url.rstrip("/")
 
 
-def test_a_url_whose_port_cannot_be_read_is_told_so():
+def test_lldap_url_with_invalid_port_is_rejected():
     for url in ("http://lldap:$PORT", "http://lldap:99999"):
         assert "its host or port cannot be read" in mistakes(LLDAP_URL=url)["LLDAP_URL"]
 
 
-def test_a_password_in_the_url_is_refused_without_quoting_it():
+def test_lldap_url_with_password_is_rejected_without_quoting_password():
     url = f"http://admin:{SECRET}@lldap"
     assert "user name or password" in mistakes(LLDAP_URL=url)["LLDAP_URL"]
 
@@ -27,12 +27,12 @@ def test_a_password_in_the_url_is_refused_without_quoting_it():
 @pytest.mark.parametrize(
     "name", ["LLDAP_ADMIN_PASSWORD_FILE", "LLDAP_PASSWORD_HASH_KEY_FILE", "LLDAP_CA_FILE"]
 )
-def test_a_secret_in_the_place_of_its_files_path_is_not_quoted(name):
+def test_config_error_does_not_quote_secret_given_instead_of_file_path(name):
     for path in (SECRET, SECRET + "\0"):
         assert "the file that it names cannot be read" in mistakes(**{name: path})[name]
 
 
-def test_the_password_is_the_text_but_for_line_ends_as_lldap_has_it(tmp_path):
+def test_admin_password_keeps_spaces_and_drops_trailing_newlines(tmp_path):
     assert made(LLDAP_ADMIN_PASSWORD=" sec ret \r\n").admin_password() == " sec ret "
     file = tmp_path / "password"
     for content, password in {
@@ -54,7 +54,7 @@ def test_the_password_is_the_text_but_for_line_ends_as_lldap_has_it(tmp_path):
             values.read_password(file)
 
 
-def test_the_password_is_read_anew_at_each_login(tmp_path):
+def test_admin_password_rereads_password_file_on_every_call(tmp_path):
     file = tmp_path / "password"
     file.write_text("first\n")
     environ = {"LLDAP_URL": "http://lldap", "LLDAP_ADMIN_PASSWORD_FILE": str(file)}
@@ -70,7 +70,7 @@ def test_the_password_is_read_anew_at_each_login(tmp_path):
     assert made(LLDAP_ADMIN_PASSWORD="pasted ").admin_passwords() == ("pasted ", "pasted")
 
 
-def test_a_hash_key_has_at_least_32_bytes_and_all_count(tmp_path):
+def test_hash_key_file_needs_at_least_32_bytes_including_newlines(tmp_path):
     file = tmp_path / "key"
     file.write_bytes(b"\n" * 31)
     found = mistakes(LLDAP_PASSWORD_HASH_KEY_FILE=str(file))
@@ -81,7 +81,7 @@ def test_a_hash_key_has_at_least_32_bytes_and_all_count(tmp_path):
     assert values.read_hash_key(path) == b"\xff" * 31 + b"\n"
 
 
-def test_a_ca_file_holds_certificates(tmp_path):
+def test_ca_file_is_rejected_unless_it_contains_pem_certificate(tmp_path):
     file = tmp_path / "ca.pem"
     file.write_text("no certificate")
     assert "PEM" in mistakes(LLDAP_CA_FILE=str(file))["LLDAP_CA_FILE"]
@@ -132,7 +132,7 @@ def test_a_ca_file_holds_certificates(tmp_path):
         ("LOG_FORMAT", "xml"),
     ],
 )
-def test_values_that_are_refused(name, text):
+def test_invalid_value_is_rejected_with_name_of_its_variable(name, text):
     assert list(mistakes(**{name: text})) == [name]
 
 
@@ -140,7 +140,7 @@ def test_values_that_are_refused(name, text):
     ("text", "address"),
     [(":8080", ("", 8080)), ("[::1]:8080", ("::1", 8080)), ("localhost:0", ("localhost", 0))],
 )
-def test_addresses(text, address):
+def test_metrics_address_is_parsed_into_host_and_port(text, address):
     found = made(METRICS_ADDRESS=text).metrics_address
     assert (found, str(found)) == (address, text)
 
@@ -160,11 +160,11 @@ def test_addresses(text, address):
         ),
     ],
 )
-def test_values_that_contradict_each_other(environ, name, says):
+def test_contradictory_settings_are_rejected_with_explanation(environ, name, says):
     assert says in mistakes(**environ)[name]
 
 
-def test_certificate_and_key_of_the_metrics_go_together(tmp_path):
+def test_metrics_tls_requires_matching_certificate_and_key(tmp_path):
     certificate, key, other = (tmp_path / name for name in ("tls.crt", "tls.key", "other.key"))
     authority = Authority("ca")
     authority.issue(certificate, other)
@@ -182,7 +182,7 @@ def test_certificate_and_key_of_the_metrics_go_together(tmp_path):
         assert says in mistakes(**environ)[name]
 
 
-def test_a_key_with_a_password_is_refused_and_not_asked_for(tmp_path):
+def test_encrypted_metrics_tls_key_is_rejected_without_password_prompt(tmp_path):
     certificate, key = tmp_path / "tls.crt", tmp_path / "tls.key"
     Authority("ca").issue(certificate, key)
     form = serialization.PrivateFormat.PKCS8
@@ -194,17 +194,17 @@ def test_a_key_with_a_password_is_refused_and_not_asked_for(tmp_path):
     assert "without a password" in mistakes(**environ)["METRICS_TLS_KEY_FILE"]
 
 
-def test_a_misspelt_variable_is_a_mistake():
+def test_misspelt_variable_is_rejected_with_suggested_name():
     assert "Write LLDAP_ADOPTION" in mistakes(LLDAP_ADOPTON="Never")["LLDAP_ADOPTON"]
 
 
-def test_what_kubernetes_and_lldap_itself_set_is_not_ours():
+def test_load_ignores_variables_of_kubernetes_services_and_lldap_server():
     kubernetes = "LLDAP_PORT LLDAP_SERVICE_HOST LLDAP_URL_PORT_17170_TCP_ADDR"
     lldap = "LLDAP_JWT_SECRET LLDAP_HTTP_URL LLDAP_KEY_FILE LLDAP_LDAP_USER_PASS"
     assert made(**dict.fromkeys(f"{kubernetes} {lldap}".split(), "x")) == made()
 
 
-def test_names_near_a_variable_that_came_later_only_earn_a_warning():
+def test_misspelt_ldap_url_and_base_dn_variables_cause_warning_instead_of_error():
     environ = {"LLDAP_LDAPS_URL": "x", "LLDAP_BASEDN": "x"}
     assert made(**environ) == made()
     assert dict(ignored_variables(environ)) == {
@@ -237,12 +237,12 @@ def test_names_near_a_variable_that_came_later_only_earn_a_warning():
         ("WATCH_NAMESPACES", "a b,\nc", ("a", "b", "c")),
     ],
 )
-def test_values_are_taken_as_people_type_them(name, text, value):
+def test_load_accepts_alternative_spellings_of_values(name, text, value):
     assert getattr(made(**{name: text}), name.lower()) == value
 
 
 @pytest.mark.parametrize("name", [name.upper() for name in VARIABLES if name.endswith("_file")])
-def test_every_file_has_a_limit(name, tmp_path):
+def test_file_variables_reject_files_larger_than_8_mib(name, tmp_path):
     with (tmp_path / "large").open("wb") as file:
         file.truncate(2**31)
     assert "more than 8 MiB" in mistakes(**{name: f"{file.name}\n"})[name]

@@ -1,4 +1,4 @@
-"""What the reconcilers decide by."""
+"""Tests for `Settings`, the part of the configuration that the reconcilers use."""
 
 import pytest
 
@@ -26,8 +26,10 @@ def rules(cluster="cluster-1", **environ):
         (Adoption.NEVER, "", "", "ours"),
     ],
 )
-def test_what_may_be_taken_over_and_written(adoption, adopts, adopts_privileged, writes_privileged):
-    """By objects in any namespace, or only in the operator's own."""
+def test_adoption_setting_decides_which_namespaces_may_adopt_and_write_privileged_entries(
+    adoption, adopts, adopts_privileged, writes_privileged
+):
+    """In the table, "both" means any namespace, "ours" only the operator's, and "" none."""
     of = rules(LLDAP_ADOPTION=adoption)
     for namespace, allowed in (("team-a", {"both"}), ("lldap-system", {"both", "ours"})):
         assert of.may_adopt(namespace, privileged=False) is (adopts in allowed)
@@ -35,7 +37,7 @@ def test_what_may_be_taken_over_and_written(adoption, adopts, adopts_privileged,
         assert of.may_write_privileged(namespace) is (writes_privileged in allowed)
 
 
-def test_the_rules_follow_the_configuration():
+def test_settings_take_instance_user_clusters_and_namespaces_from_config():
     made = rules(
         LLDAP_INSTANCE="prod",
         LLDAP_DEAD_CLUSTERS="old-1,old-2",
@@ -43,13 +45,15 @@ def test_the_rules_follow_the_configuration():
         LLDAP_VIRTUAL_GROUP_NAMESPACE="admins",
     )
     assert (made.cluster, made.instance) == ("cluster-1", "prod")
-    assert made.own_user == "admin"  # as lldap keeps it
+    # lldap stores usernames in lower case.
+    assert made.own_user == "admin"
     assert made.dead_clusters == {"old-1", "old-2"}
-    assert made.namespaces == {"team-a", "team-b", "admins"}  # the built-in groups' always
+    # The namespace of the built-in groups is watched even if WATCH_NAMESPACES omits it.
+    assert made.namespaces == {"team-a", "team-b", "admins"}
     assert not made.watches("team-c")
     assert rules().watches("anywhere")
 
 
-def test_a_cluster_whose_id_was_looked_up_cannot_be_dead_either():
+def test_settings_reject_own_cluster_id_in_dead_clusters():
     with pytest.raises(ConfigError, match="LLDAP_DEAD_CLUSTERS"):
         rules("old-1", LLDAP_DEAD_CLUSTERS="old-1")

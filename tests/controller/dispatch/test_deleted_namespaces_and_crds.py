@@ -1,4 +1,4 @@
-"""Namespaces and CRDs that are deleted."""
+"""Tests for the effect on lldap of deleting a namespace or the operator's CRDs."""
 
 import pytest
 
@@ -13,7 +13,7 @@ def bed(installed_bed):
     return installed_bed
 
 
-def test_the_deletion_of_a_namespace_carries_out_what_its_objects_say(bed):
+def test_deleting_namespace_applies_deletion_policy_of_each_object(bed):
     directory = alice_in_devs(bed)
     bed.user("bob", deletionPolicy="Retain", groups=["devs"])
     bed.until(lambda: directory.members("devs") == {"alice", "bob"})
@@ -24,9 +24,9 @@ def test_the_deletion_of_a_namespace_carries_out_what_its_objects_say(bed):
     assert directory.has_user("bob")
 
 
-def test_the_deletion_of_the_operators_namespace_empties_nothing(bed):
+def test_deleted_objects_keep_lldap_entries_while_operator_namespace_is_terminating(bed):
     directory = alice_in_devs(bed)
-    # A finalizer of somebody else's keeps it Terminating, as a Pod would.
+    # An object with a third-party finalizer keeps the namespace Terminating, as a Pod would.
     metadata = {"finalizers": ["example.org/audit"]}
     bed.apply("LldapUser", "keeper", {**KEEPER}, VIRTUAL, **metadata)
     bed.delete_namespace(VIRTUAL)
@@ -39,7 +39,7 @@ def test_the_deletion_of_the_operators_namespace_empties_nothing(bed):
 KEEPER = {"username": "keeper", "email": "keeper@example.org", "passwordPolicy": "Ignore"}
 
 
-def test_the_deletion_of_the_crds_empties_nothing(bed, caplog):
+def test_deleting_crds_keeps_accounts_groups_and_attributes_in_lldap(bed, caplog):
     directory = alice_in_devs(bed)
     bed.schema("costcenter", deletionPolicy="Delete")
     becomes(bed, "LldapAttributeSchema", "user-costcenter")
@@ -52,7 +52,8 @@ def test_the_deletion_of_the_crds_empties_nothing(bed, caplog):
     assert directory.members("devs") == {"alice", "bob"}
     assert "user attribute costcenter" in directory.dump()
     assert "default--lldap-admin is tried again" not in caplog.text
-    bed.install_definitions()  # installed again, and told to take everything over
+    # Reinstall the CRDs, and let the operator adopt the entries that stayed in lldap.
+    bed.install_definitions()
     bed.start(settings={"adoption": Adoption.ALWAYS})
     alice_in_devs(bed)
     assert bed.login("alice", "first-password") == 200

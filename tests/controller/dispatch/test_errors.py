@@ -1,4 +1,4 @@
-"""From an error to a reason: every error of every package has a row."""
+"""Tests for the table that maps lldap and Kubernetes exceptions to condition reasons."""
 
 import pytest
 
@@ -20,7 +20,8 @@ from lldap import LldapError
 from lldap.opaque import InvalidMessage
 from lldap.passwords import PasswordNotConfirmed
 
-# What was raised: the reason, what it says about lldap, how many retries are quiet.
+# Each case gives the exception, the expected condition reason, whether the exception closes the
+# gate (the circuit breaker for lldap), and how many retries happen before an event is emitted.
 CASES = {
     "no connection": (lldap.ConnectionFailed("refused"), Reason.LLDAP_UNAVAILABLE, True, 0),
     "no outcome": (lldap.OutcomeUnknown("reset"), Reason.LLDAP_UNAVAILABLE, True, 0),
@@ -62,7 +63,9 @@ CASES = {
 
 
 @pytest.mark.parametrize(("error", "reason", "gate", "quiet"), CASES.values(), ids=CASES)
-def test_an_error_has_its_reason_its_gate_and_its_patience(error, reason, gate, quiet):
+def test_each_error_maps_to_condition_reason_circuit_breaker_effect_and_quiet_retries(
+    error, reason, gate, quiet
+):
     known = explain(error)
     assert known.reason == reason
     assert len(known.message) > 20
@@ -70,14 +73,14 @@ def test_an_error_has_its_reason_its_gate_and_its_patience(error, reason, gate, 
     assert quiet_retries(error) == quiet
 
 
-def test_rows_of_children_stand_before_those_of_their_parents():
+def test_error_table_lists_subclasses_before_base_classes():
     for position, row in enumerate(TABLE):
         later = [other.error for other in TABLE[position + 1 :]]
         assert not [error for error in later if issubclass(error, row.error)]
 
 
 @pytest.mark.parametrize("package", [lldap, informers])
-def test_every_error_of_the_libraries_is_explained(package):
+def test_error_table_covers_every_lldap_and_informers_exception(package):
     roots = (LldapError, ApiFailure)
     errors = [e for e in vars(package).values() if isinstance(e, type) and issubclass(e, roots)]
     assert len(errors) > 5
@@ -85,13 +88,13 @@ def test_every_error_of_the_libraries_is_explained(package):
         assert any(issubclass(error, row.error) for row in TABLE), error
 
 
-def test_a_reasoned_error_explains_itself():
+def test_explain_returns_reasoned_error_unchanged():
     error = fail(Reason.CONFLICT, "bob has it")
     assert explain(error) is error
     assert not closes_gate(error)
 
 
-def test_an_error_that_nobody_expects_is_not_explained_but_stops_a_probe():
+def test_unexpected_exception_maps_to_lldap_unavailable_only_during_probe():
     error = KeyError("hunter2")
     assert explain(error) is None
     assert quiet_retries(error) == 0
@@ -102,7 +105,7 @@ def test_an_error_that_nobody_expects_is_not_explained_but_stops_a_probe():
 
 
 @pytest.mark.parametrize("kind", [lldap.Unclassified, lldap.Rejected, lldap.Forbidden])
-def test_what_lldap_says_with_another_id_is_the_same_message(kind):
+def test_lldap_errors_differing_only_in_request_id_give_equivalent_messages(kind):
     said = [
         explain(kind("m", server_text=f"Internal error, request {number}: /var/lib/x-{number}"))
         for number in (17, 4711)
@@ -113,7 +116,7 @@ def test_what_lldap_says_with_another_id_is_the_same_message(kind):
     assert same_words(said[0].message, said[1].message)
 
 
-def test_a_refused_change_quotes_no_object():
+def test_explain_omits_rejected_value_from_http_422_message():
     error = StatusError(422, "Invalid", 'spec.email: Invalid value: "hunter2"')
     known = explain(error)
     assert "hunter2" not in known.message

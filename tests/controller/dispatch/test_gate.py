@@ -1,4 +1,4 @@
-"""The gate: when it closes, who waits, when it asks, and what it says."""
+"""Tests for `Gate`, the circuit breaker that stops reconciles while lldap cannot be used."""
 
 import logging
 import random
@@ -14,7 +14,7 @@ DOWN = fail("LldapUnavailable", "lldap does not answer")
 
 
 class Lldap:
-    """What a gate asks, and what it says."""
+    """A Gate with fake callbacks that record its probes, its checks and the keys it enqueues."""
 
     def __init__(self):
         self.clock = FakeClock()
@@ -66,7 +66,7 @@ def refused(gate, key=ALICE):
     return raised.value
 
 
-def test_it_is_closed_until_the_first_good_probe(lldap):
+def test_gate_is_closed_until_first_successful_lldap_probe(lldap):
     assert not lldap.gate.is_open
     assert refused(lldap.gate).reason == "LldapUnavailable"
     before = lldap.gate.probed
@@ -75,7 +75,7 @@ def test_it_is_closed_until_the_first_good_probe(lldap):
     lldap.gate.check(ALICE)
 
 
-def test_who_is_turned_away_waits_to_be_woken_and_for_nothing_else(lldap):
+def test_gate_enqueues_waiting_objects_once_when_it_opens(lldap):
     error = refused(lldap.gate)
     assert error.after == UNTIL_WOKEN
     assert lldap.gate.wait(BOB)
@@ -87,7 +87,7 @@ def test_who_is_turned_away_waits_to_be_woken_and_for_nothing_else(lldap):
     assert lldap.woken == []
 
 
-def test_one_probe_every_one_to_five_seconds(lldap):
+def test_closed_gate_probes_lldap_every_one_to_five_seconds(lldap):
     lldap.error = DOWN
     waits = []
     for _ in range(200):
@@ -98,7 +98,7 @@ def test_one_probe_every_one_to_five_seconds(lldap):
     assert lldap.asked == ["probe"] * 200
 
 
-def test_it_looks_again_at_once_unless_the_connection_comes_and_goes(lldap):
+def test_gate_probes_immediately_after_closing_unless_connection_is_flapping(lldap):
     lldap.gate.on_close(lldap.gate.step)
     lldap.open()
     lldap.clock.advance(CHECK_SECONDS)
@@ -110,7 +110,7 @@ def test_it_looks_again_at_once_unless_the_connection_comes_and_goes(lldap):
     assert lldap.gate.step() == CHECK_SECONDS
 
 
-def test_while_open_the_rights_are_looked_at_now_and_then_and_nobody_is_told(lldap):
+def test_open_gate_checks_privileges_periodically_without_enqueuing_objects(lldap):
     lldap.open()
     lldap.clock.advance(CHECK_SECONDS - 1)
     assert lldap.gate.step() == 1
@@ -118,10 +118,11 @@ def test_while_open_the_rights_are_looked_at_now_and_then_and_nobody_is_told(lld
     lldap.clock.advance(1)
     assert lldap.gate.step() == CHECK_SECONDS
     assert lldap.asked == ["check"]
-    assert lldap.opened == 1  # nothing was read anew, nothing is compared
+    # The periodic check does not call the `opened` callback again, so no object is enqueued.
+    assert lldap.opened == 1
 
 
-def test_it_closes_when_the_rights_are_gone(lldap):
+def test_gate_closes_when_operator_loses_lldap_privileges(lldap):
     lldap.open()
     lldap.clock.advance(CHECK_SECONDS)
     lldap.error = fail("Forbidden", "not in lldap_admin")
@@ -133,10 +134,10 @@ def test_it_closes_when_the_rights_are_gone(lldap):
     assert lldap.woken == [ALICE]
 
 
-# --- words ---------------------------------------------------------------------------------------
+# --- logging -------------------------------------------------------------------------------------
 
 
-def test_it_says_once_that_work_stops_and_once_that_it_goes_on(lldap, caplog):
+def test_gate_logs_outage_and_recovery_once_each(lldap, caplog):
     caplog.set_level(logging.INFO)
     lldap.open()
     lldap.error = DOWN
@@ -151,7 +152,7 @@ def test_it_says_once_that_work_stops_and_once_that_it_goes_on(lldap, caplog):
     ]
 
 
-def test_an_error_that_nobody_expects_is_logged_whole_and_closes(lldap, caplog):
+def test_gate_stays_closed_and_logs_one_traceback_on_unexpected_probe_error(lldap, caplog):
     lldap.error = KeyError("x")
     lldap.gate.step()
     lldap.gate.step()

@@ -1,4 +1,7 @@
-"""Whether a deletion is meant: what the API server says about the CRD and the namespace."""
+"""Tests for `UninstallGuard`, which distinguishes an uninstall from an ordinary deletion.
+
+The guard reads the CRD and the operator's namespace to see whether either is being deleted.
+"""
 
 import pytest
 
@@ -41,7 +44,7 @@ def uninstalling(bed, namespace="team-a"):
     return guard_of(bed, namespace).uninstalling(LLDAP_USER)
 
 
-def test_nothing_is_being_uninstalled(bed):
+def test_guard_reports_no_uninstall_when_crd_and_namespace_exist(bed):
     assert not uninstalling(bed)
     paths = [answered.call.path for answered in bed.transport.calls]
     assert len(paths) == 2
@@ -49,7 +52,7 @@ def test_nothing_is_being_uninstalled(bed):
     assert paths[1] == NAMESPACE
 
 
-def test_one_answer_serves_the_deletions_that_were_waiting(bed):
+def test_guard_reads_crd_and_namespace_once_for_all_pending_deletions(bed):
     waiting = deleted(*"abcde")
     guard = guard_of(bed, deleting=waiting)
     assert not any(guard.is_deleted_by_uninstall(LLDAP_USER, each) for each in waiting)
@@ -61,7 +64,7 @@ def test_one_answer_serves_the_deletions_that_were_waiting(bed):
     [("later", 0), ("first", 0), ("waiting", RESULT_SECONDS)],
     ids=["deleted since", "a second attempt", "a second later"],
 )
-def test_an_earlier_answer_hides_no_uninstall(bed, uid, seconds):
+def test_guard_detects_uninstall_that_starts_after_result_was_cached(bed, uid, seconds):
     waiting = deleted("first", "waiting")
     guard = guard_of(bed, deleting=waiting)
     assert not guard.is_deleted_by_uninstall(LLDAP_USER, waiting[0])
@@ -72,7 +75,7 @@ def test_an_earlier_answer_hides_no_uninstall(bed, uid, seconds):
     assert guard.is_deleted_by_uninstall(LLDAP_USER, *deleted(uid))
 
 
-def test_a_crd_that_is_being_deleted_or_gone_is_an_uninstall(bed):
+def test_guard_reports_uninstall_when_crd_is_terminating_or_deleted(bed):
     bed.create(finalizers=["example.org/holds"])
     bed.admin.delete(f"/apis/apiextensions.k8s.io/v1/customresourcedefinitions{CRD}")
     assert uninstalling(bed)
@@ -82,13 +85,13 @@ def test_a_crd_that_is_being_deleted_or_gone_is_an_uninstall(bed):
     assert uninstalling(bed)
 
 
-def test_a_namespace_of_the_operator_that_is_being_deleted_is_one(bed):
+def test_guard_reports_uninstall_when_operator_namespace_is_terminating(bed):
     bed.create(finalizers=["example.org/holds"])
     bed.admin.delete(NAMESPACE)
     assert uninstalling(bed)
 
 
-def test_a_namespace_that_is_not_there_is_no_answer(bed):
+def test_guard_raises_when_operator_namespace_does_not_exist(bed):
     with pytest.raises(ReasonedError):
         uninstalling(bed, "nowhere")
 
@@ -109,7 +112,7 @@ UNCLEAR = {
 
 @pytest.mark.parametrize("path", [CRD, NAMESPACE])
 @pytest.mark.parametrize("answer", UNCLEAR.values(), ids=UNCLEAR)
-def test_whatever_is_no_clear_answer_means_wait(bed, answer, path):
+def test_guard_raises_with_reason_deleting_on_failed_or_malformed_api_response(bed, answer, path):
     answering(bed, path, answer)
     with pytest.raises(ReasonedError) as raised:
         uninstalling(bed)
@@ -117,7 +120,7 @@ def test_whatever_is_no_clear_answer_means_wait(bed, answer, path):
     assert path.rpartition("/")[2] in raised.value.message
 
 
-def test_what_need_not_wait_for_an_answer_takes_none_for_no_uninstall(bed):
+def test_seems_uninstalling_returns_false_when_api_server_is_unreachable(bed):
     assert not guard_of(bed).seems_uninstalling(LLDAP_USER)
     answering(bed, CRD, ConnectionFailed("refused", sent=False))
     assert not guard_of(bed).seems_uninstalling(LLDAP_USER)

@@ -1,4 +1,4 @@
-"""Several instances, clusters and operators: none takes from another."""
+"""Tests that several instances, clusters or operators do not take over each other's entries."""
 
 import pytest
 
@@ -19,7 +19,7 @@ def uid(bed, kind, name, namespace="team-a"):
 
 
 def on_one_clock():
-    """Two clusters, each with an lldap of its own, in one time."""
+    """Return two test clusters that share a clock. Each cluster has its own lldap."""
     one, other = Bed(), Bed(seed=2)
     other.clock = one.clock
     return one, other
@@ -28,8 +28,8 @@ def on_one_clock():
 # --- two instances in one cluster ------------------------------------------------------------
 
 
-def test_two_instances_on_one_lldap_never_touch_each_others_accounts():
-    """Badly set up: both serve the same lldap. Still the first one keeps what it has."""
+def test_two_instances_sharing_lldap_never_modify_each_others_entries():
+    """Sharing an lldap is a misconfiguration, but the first instance still keeps its entries."""
     bed = Bed(adoption=Adoption.ALWAYS)
     other = SecondOperatorBed(bed, "other", instance="other", adoption=Adoption.ALWAYS)
     directory = Directory(bed)
@@ -49,7 +49,7 @@ def test_two_instances_on_one_lldap_never_touch_each_others_accounts():
     assert other.mutations() == []
 
 
-def test_two_instances_leave_each_others_objects_alone():
+def test_instance_ignores_objects_labelled_for_other_instances():
     bed = Bed()
     second = another_lldap()
     other = SecondOperatorBed(bed, "other", lldap=second, instance="other")
@@ -70,7 +70,7 @@ def test_two_instances_leave_each_others_objects_alone():
 
 
 @pytest.mark.parametrize("adoption", Adoption)
-def test_two_clusters_on_one_lldap_never_take_from_each_other(adoption):
+def test_second_cluster_sharing_lldap_cannot_adopt_or_delete_entries_of_first(adoption):
     one, apart = on_one_clock()
     two = SecondOperatorBed(one, "two", api=apart, cluster="cluster-2", adoption=adoption)
     directory = Directory(one)
@@ -103,7 +103,7 @@ def test_two_clusters_on_one_lldap_never_take_from_each_other(adoption):
 # --- two operators of one instance on different lldaps ---------------------------------------
 
 
-def test_two_operators_of_one_instance_on_different_lldaps_do_not_fight():
+def test_operator_stops_writing_when_operator_of_another_lldap_takes_over_object():
     bed = Bed()
     bed.user("alice")
     settle(bed)
@@ -115,7 +115,8 @@ def test_two_operators_of_one_instance_on_different_lldaps_do_not_fight():
     other.clear_logs()
     bed.user("alice", displayName="Alice")
     run(1500, bed, other, step=20)
-    assert bed.mutations() == []  # it wrote first, and the other one after it
+    # The second operator overwrote the status of the first, so the first operator stops writing.
+    assert bed.mutations() == []
     assert [path for _, path in bed.api_writes() if "alice" in path] == []
     assert "Conflict" in bed.events.reasons()
     assert Directory(other).user("alice").columns["display_name"] == "Alice"
@@ -125,21 +126,22 @@ def test_two_operators_of_one_instance_on_different_lldaps_do_not_fight():
     assert Directory(bed).has_user("alice")
 
 
-def test_a_restarted_operator_takes_the_object_back():
+def test_restarted_operator_takes_object_back_from_operator_of_another_lldap():
     bed = Bed()
     bed.user("alice")
     settle(bed)
     other = SecondOperatorBed(bed, "other", lldap=another_lldap())
     settle(bed, other)
-    bed.start()  # the other one was stopped
+    # Restart the first operator. The second operator does not run from here on.
+    bed.start()
     settle(bed)
     assert bed.ready("LldapUser", "alice") == ("True", "Verified")
     status = bed.get("LldapUser", "alice")["status"]
     assert status["uuid"] == Directory(bed).uuid("alice")
 
 
-def test_an_informer_that_is_behind_makes_no_conflict():
-    """The lister still shows the server before ours when the object is looked at again."""
+def test_stale_status_server_in_informer_cache_causes_no_conflict():
+    """The object is reconciled again while the informer cache has the old `status.server`."""
     bed = Bed()
     bed.user("alice")
     bed.settle()
@@ -152,7 +154,8 @@ def test_an_informer_that_is_behind_makes_no_conflict():
         "metadata": {**old["metadata"], "labels": {"x": "y"}},
     }
     for reflector in bed.operator.informers["LldapUser"].reflectors:
-        reflector._target.upsert(stale)  # a watch that lags behind our own write
+        # Simulate a watch that lags behind the operator's own status write.
+        reflector._target.upsert(stale)
     for registration in bed.operator.informers["LldapUser"].registrations:
         registration.step()
     bed.operator.pool.try_step()
@@ -160,8 +163,8 @@ def test_an_informer_that_is_behind_makes_no_conflict():
     assert bed.ready("LldapUser", "alice") == ("True", "Verified")
 
 
-def test_the_records_of_another_server_delete_nothing():
-    """After a move to another lldap the old ids and uuids mean somebody else there."""
+def test_deleting_objects_keeps_same_named_entries_in_reinstalled_lldap():
+    """The ids in the status come from the old lldap, and may match unrelated new entries."""
     bed = Bed()
     bed.user("alice")
     bed.group("devs")
@@ -189,7 +192,7 @@ def test_the_records_of_another_server_delete_nothing():
 
 
 @pytest.mark.parametrize("running", [True, False])
-def test_a_label_change_leaves_lldap_as_it_is_but_for_the_mark(running):
+def test_changing_instance_label_keeps_old_entries_and_removes_owner_attribute(running):
     bed = Bed()
     other = SecondOperatorBed(bed, "other", lldap=another_lldap(), instance="other")
     bed.user("alice", deletionPolicy="Delete")
@@ -229,7 +232,7 @@ def relabel(bed, instance="other"):
         bed.merge(kind, name, {"metadata": {"labels": {INSTANCE_LABEL: instance}}})
 
 
-def test_the_label_of_the_instance_default_can_come_and_go():
+def test_adding_and_removing_default_instance_label_changes_nothing_in_lldap():
     bed = Bed()
     bed.user("alice")
     bed.group("devs")
@@ -245,7 +248,7 @@ def test_the_label_of_the_instance_default_can_come_and_go():
     assert "Released" not in bed.events.reasons()
 
 
-def test_a_label_change_does_not_wait_for_an_lldap_that_is_down():
+def test_changing_instance_label_releases_object_even_when_lldap_is_down():
     bed = Bed()
     bed.user("alice")
     bed.group("devs")
@@ -257,13 +260,14 @@ def test_a_label_change_does_not_wait_for_an_lldap_that_is_down():
     assert bed.get("LldapUser", "alice")["status"] == UNTOUCHED
     assert Directory(bed).owner_attr("alice") is not None
     bed.lldap.hooks.clear()
-    relabel(bed, "default")  # and back: the mark is still its own
+    # Move the objects back. The owner attribute still names this instance.
+    relabel(bed, "default")
     bed.run(60)
     assert bed.ready("LldapUser", "alice") == ("True", "Verified")
     assert bed.get("LldapUser", "alice")["status"]["origin"] == "Created"
 
 
-def test_who_has_the_mark_starts_although_the_status_names_another_instance():
+def test_instance_in_owner_attribute_reconciles_user_despite_other_instance_in_status():
     bed = Bed()
     bed.user("alice")
     bed.settle()
@@ -273,7 +277,7 @@ def test_who_has_the_mark_starts_although_the_status_names_another_instance():
     assert bed.get("LldapUser", "alice")["status"]["instance"] == "default"
 
 
-def test_the_mark_of_another_instance_is_not_its_own():
+def test_user_is_not_ready_when_owner_attribute_and_status_name_other_instance():
     bed = Bed()
     bed.user("alice", **labelled("other"))
     alice = uid(bed, "LldapUser", "alice")

@@ -1,4 +1,4 @@
-"""Objects of any kind: paused, in dry-run, of other instances, and while lldap is down."""
+"""Tests for behaviour that all kinds share: pause, dry-run, other instances and lldap outages."""
 
 import pytest
 
@@ -20,7 +20,7 @@ def would(do):
 # --- pausing -------------------------------------------------------------------------------------
 
 
-def test_whether_it_is_ready_survives_a_pause(bed):
+def test_pausing_and_resuming_preserves_status_of_ready_condition(bed):
     bed.user("alice")
     bed.settle()
     before = condition(bed)
@@ -37,7 +37,9 @@ def test_whether_it_is_ready_survives_a_pause(bed):
 @pytest.mark.parametrize(
     ("annotation", "reason"), [(PAUSED_ANNOTATION, "Paused"), (DRY_RUN_ANNOTATION, "DryRun")]
 )
-def test_a_built_in_group_rests_like_any_other(bed, directory, annotation, reason):
+def test_built_in_group_keeps_extra_members_while_paused_or_in_dry_run(
+    bed, directory, annotation, reason
+):
     def change(patch):
         bed.merge("LldapGroup", "default--lldap-admin", patch, "lldap-system")
         bed.settle()
@@ -59,12 +61,13 @@ def test_a_built_in_group_rests_like_any_other(bed, directory, annotation, reaso
 DRY = {DRY_RUN_ANNOTATION: "true"}
 
 
-def test_dry_run_calls_nothing_on_any_path(bed, directory):
+def test_dry_run_writes_nothing_to_lldap_on_create_adopt_or_delete(bed, directory):
     directory.make_user("bob")
     before = directory.dump()
     bed.clear_logs()
-    bed.user("alice", annotations=DRY)  # would be created
-    bed.user("bob", annotations=DRY)  # would be adopted
+    # Without dry-run, the account alice would be created and the account bob would be adopted.
+    bed.user("alice", annotations=DRY)
+    bed.user("bob", annotations=DRY)
     bed.user("carol", annotations=DRY, attributes=[{"name": "phone", "value": ["1"]}])
     bed.settle()
     assert bed.message("LldapUser", "alice") == would("create user alice")
@@ -80,7 +83,7 @@ def test_dry_run_calls_nothing_on_any_path(bed, directory):
     assert directory.dump() == before
 
 
-def test_a_plan_before_lldap_was_ever_read_says_so_and_comes_by_itself(bed):
+def test_dry_run_reports_lldap_outage_and_shows_plan_after_recovery(bed):
     bed.lldap.hooks.append(refuse)
     bed.start()
     bed.user("alice", annotations=DRY)
@@ -93,7 +96,7 @@ def test_a_plan_before_lldap_was_ever_read_says_so_and_comes_by_itself(bed):
 
 
 @pytest.mark.parametrize(("kind", "name"), [("LldapUser", "alice"), ("LldapGroup", "team")])
-def test_a_deletion_in_dry_run_waits_for_the_annotation(bed, kind, name):
+def test_deletion_waits_until_dry_run_annotation_is_removed(bed, kind, name):
     bed.user("alice")
     bed.group("Team")
     bed.settle()
@@ -111,7 +114,7 @@ def test_a_deletion_in_dry_run_waits_for_the_annotation(bed, kind, name):
 # --- reconcile-at --------------------------------------------------------------------------------
 
 
-def test_reconcile_at_compares_with_what_lldap_has_now(bed, directory):
+def test_reconcile_at_annotation_rereads_lldap_and_repairs_drift(bed, directory):
     bed.schema("phone")
     bed.schema("badge")
     bed.user("alice", attributes=attributes(phone=["1"]))
@@ -145,7 +148,7 @@ def forge_instance(bed, kind, name):
     bed.forge(kind, name, {"instance": "other"})
 
 
-def test_an_object_that_another_instance_holds_waits_and_says_for_whom(bed, directory):
+def test_object_of_other_instance_waits_and_suggests_release_command(bed, directory):
     bed.user("alice", annotations={PAUSED_ANNOTATION: "true"})
     bed.settle()
     forge_instance(bed, "LldapUser", "alice")
@@ -166,8 +169,8 @@ def test_an_object_that_another_instance_holds_waits_and_says_for_whom(bed, dire
     assert bed.ready("LldapUser", "alice") == VERIFIED
 
 
-def test_an_object_of_any_kind_that_is_deleted_while_held_touches_no_unmarked_thing(bed, directory):
-    """A membership and an attribute have no mark: they stay, whatever the policy says."""
+def test_deleting_membership_or_schema_of_other_instance_keeps_it_in_lldap(bed, directory):
+    """Memberships and attributes have no owner attribute, so they stay despite policy Delete."""
     bed.user("alice")
     bed.group("Team")
     bed.membership("alice", "Team")
@@ -183,13 +186,14 @@ def test_an_object_of_any_kind_that_is_deleted_while_held_touches_no_unmarked_th
     bed.settle()
     for kind, name in objects:
         assert not bed.exists(kind, name)
-    assert bed.mutations() == ["updateUser"]  # the grant is erased
+    # The only write removes the LldapMembership from the account's record of grants.
+    assert bed.mutations() == ["updateUser"]
     assert directory.kept() == before
     assert bed.events.reasons().count("LeftAlone") == 2
 
 
 @pytest.mark.parametrize("annotation", [PAUSED_ANNOTATION, DRY_RUN_ANNOTATION])
-def test_an_object_that_is_to_be_released_waits_while_nothing_may_be_called(
+def test_instance_label_change_has_no_effect_until_pause_or_dry_run_ends(
     bed, directory, annotation
 ):
     bed.user("alice")
@@ -209,10 +213,10 @@ def test_an_object_that_is_to_be_released_waits_while_nothing_may_be_called(
     assert obj["status"] == UNTOUCHED
 
 
-# --- objects that are not there ------------------------------------------------------------------
+# --- short-lived objects ------ ------------------------------------------------------------------
 
 
-def test_objects_that_come_and_go_within_a_moment_leave_nothing(bed, directory):
+def test_users_deleted_right_after_creation_leave_no_accounts_or_objects(bed, directory):
     bed.settle()
     names = [f"user{number}" for number in range(40)]
     for number, name in enumerate(names):
@@ -230,7 +234,7 @@ def test_objects_that_come_and_go_within_a_moment_leave_nothing(bed, directory):
 # --- lldap is down -------------------------------------------------------------------------------
 
 
-def test_who_has_nothing_to_do_stays_ready_and_who_has_is_told_once(bed):
+def test_lldap_outage_makes_only_new_or_changed_users_not_ready(bed):
     for number in range(5):
         bed.user(f"user{number}")
     bed.settle()
@@ -251,7 +255,7 @@ def test_who_has_nothing_to_do_stays_ready_and_who_has_is_told_once(bed):
         assert bed.ready("LldapUser", name) == VERIFIED
 
 
-def test_a_start_with_lldap_down_keeps_what_was_ready(bed):
+def test_unchanged_user_stays_ready_when_operator_restarts_during_lldap_outage(bed):
     bed.user("alice")
     bed.user("bob")
     bed.settle()
@@ -272,8 +276,8 @@ def test_a_start_with_lldap_down_keeps_what_was_ready(bed):
         assert bed.ready("LldapUser", name) == VERIFIED
 
 
-def test_a_call_that_one_object_cannot_make_stops_no_other(bed):
-    """lldap answers nonsense to one object's call alone: the others go on, and no login storm."""
+def test_lldap_http_500_for_one_user_does_not_block_other_users(bed):
+    """The failure also must not make the operator log in again or keep listing all users."""
     bed.settle()
     broken = Response.of_text(500, "panicked")
 
@@ -291,19 +295,20 @@ def test_a_call_that_one_object_cannot_make_stops_no_other(bed):
         assert bed.ready("LldapUser", f"user{number}") == VERIFIED
         reads = [op for op in bed.operations() if op == "users"]
     assert bed.ready("LldapUser", "poison") == ("False", "LldapUnavailable")
-    assert len(reads) <= 1  # the whole of lldap was not read again for it
+    # The retries for the failing user did not cause repeated reads of all users.
+    assert len(reads) <= 1
     assert logins(bed) == 0
 
 
-# --- rights --------------------------------------------------------------------------------------
+# --- privileges ----------------------------------------------------------------------------------
 
 
 def logins(bed):
     return sum(op == "/auth/simple/login" for op in bed.operations())
 
 
-def test_a_refusal_that_is_about_permission_makes_no_login_storm(bed):
-    """One call is refused with a new token too, though the operator has its rights."""
+def test_persistent_http_401_on_one_endpoint_causes_no_login_storm(bed):
+    """lldap refuses one endpoint even with a new token, although the operator is an admin."""
     bed.secret("s", b"correct horse battery")
     bed.settle()
     refused = answer(Response.of_text(401, "Unauthorized: `Not authorized`"))
@@ -314,14 +319,17 @@ def test_a_refusal_that_is_about_permission_makes_no_login_storm(bed):
     assert bed.ready("LldapUser", "alice") == ("False", "Forbidden")
     assert logins(bed) < 5
     starts = [op for op in bed.operations() if op == "/auth/opaque/register/start"]
-    assert len(starts) < 40  # the back-off grows
+    # The back-off grows, so five minutes bring few retries.
+    assert len(starts) < 40
     bed.user("bob")
     bed.settle()
     assert bed.ready("LldapUser", "bob") == VERIFIED
 
 
-def test_an_operator_that_loses_its_rights_asks_without_logging_in(bed, directory):
-    """Its token still has them: the next bulk read shows that the account has not."""
+def test_operator_without_admin_privileges_reports_forbidden_without_logging_in_again(
+    bed, directory
+):
+    """The old token keeps its privileges, so the operator learns of the loss by reading lldap."""
     names = [f"user{number}" for number in range(20)]
     for name in names:
         bed.user(name)
@@ -342,7 +350,7 @@ def test_an_operator_that_loses_its_rights_asks_without_logging_in(bed, director
     assert {bed.ready("LldapUser", name) for name in names} == {VERIFIED}
 
 
-def test_control_characters_of_a_name_reach_no_condition(bed):
+def test_control_characters_in_group_name_are_escaped_in_conditions(bed):
     bed.user("eva", groups=["red\x1b[31m\ncrew"])
     bed.run(70, step=10)
     memberships = bed.admin.get(bed.path("LldapMembership", "team-a", "").rstrip("/"))["items"]

@@ -1,4 +1,4 @@
-"""The operator is patient with a refused login, and says what to do."""
+"""Tests for the back-off and the advice when lldap refuses the operator's own login."""
 
 import pytest
 
@@ -12,7 +12,10 @@ RIGHT = "kubernetes's own password"
 
 
 def start(readings):
-    """Run as `kubernetes`. `readings` are those of the password file."""
+    """Start an operator that logs in to lldap as `kubernetes`, and return its test bed.
+
+    `readings` lists the candidate passwords that the password file yields.
+    """
     bed, own = Bed(own_user="kubernetes"), AdminCredentials(lambda: readings, "kubernetes")
     Directory(bed).make_user("kubernetes", "lldap_admin")
     options = {"clock": bed.clock, "call_seconds": 8, "retry_login": own.switch_reading}
@@ -21,7 +24,7 @@ def start(readings):
 
 
 @pytest.mark.parametrize("readings", [["wrong"], ["wrong", "wrong\n"]])
-def test_a_day_has_few_refused_logins_and_a_corrected_secret_is_tried_at_once(readings):
+def test_refused_logins_back_off_and_corrected_password_is_tried_immediately(readings):
     readings = list(readings)
     bed = start(readings)
     end = bed.clock.monotonic() + 86_400
@@ -34,7 +37,9 @@ def test_a_day_has_few_refused_logins_and_a_corrected_secret_is_tried_at_once(re
 
 
 @pytest.mark.parametrize("is_demoted_first", [False, True])
-def test_a_deleted_account_is_named_and_works_within_two_minutes_of_its_return(is_demoted_first):
+def test_operator_reports_its_deleted_account_and_recovers_after_account_is_recreated(
+    is_demoted_first,
+):
     bed = start([RIGHT])
     bed.run(5)
     if is_demoted_first:

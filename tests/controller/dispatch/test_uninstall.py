@@ -1,4 +1,4 @@
-"""An uninstall deletes objects too: it empties nothing in lldap, and hangs on nothing."""
+"""Tests that an uninstall removes all objects promptly and deletes no entry in lldap."""
 
 import pytest
 from urllib3 import HTTPHeaderDict
@@ -23,7 +23,7 @@ def bed():
 
 
 def fill(bed):
-    """Objects of all kinds that all say Delete; dan is in dry-run by now."""
+    """Create objects of every kind with deletionPolicy Delete, and put the user dan in dry-run."""
     for name in USERS:
         bed.user(name, deletionPolicy="Delete")
     bed.user("dan")
@@ -52,7 +52,7 @@ def left(bed):
     return found
 
 
-def test_an_uninstall_does_not_wait_for_lldap(bed):
+def test_deleting_crds_removes_all_objects_even_when_lldap_is_down(bed):
     before = Directory(bed).dump()
     bed.lldap.hooks[:] = [refuse]
     delete_crds(bed)
@@ -61,7 +61,7 @@ def test_an_uninstall_does_not_wait_for_lldap(bed):
     assert Directory(bed).dump() == before
 
 
-def test_an_uninstall_while_the_operator_was_down_empties_nothing(bed):
+def test_deleting_crds_while_operator_is_down_keeps_lldap_entries(bed):
     before = Directory(bed).kept()
     delete_crds(bed)
     for _ in range(5):
@@ -72,7 +72,7 @@ def test_an_uninstall_while_the_operator_was_down_empties_nothing(bed):
     assert Directory(bed).kept() == before
 
 
-def test_an_uninstall_of_many_waits_for_no_brake():
+def test_deleting_crds_is_not_slowed_by_deletion_rate_limit():
     bed = Bed()
     bed.start(max_deletions_per_minute=2)
     fill(bed)
@@ -83,7 +83,7 @@ def test_an_uninstall_of_many_waits_for_no_brake():
 
 @pytest.mark.parametrize("waits_for", ["lldap", "the delay", "the end of a dry run"])
 @pytest.mark.parametrize("goes", ["the CRDs", "the namespace"])
-def test_an_uninstall_ends_the_wait_of_an_earlier_deletion(bed, waits_for, goes):
+def test_uninstall_removes_object_with_pending_deletion_and_keeps_its_account(bed, waits_for, goes):
     bed.start(settings={"deletion_delay_seconds": 3600 * (waits_for == "the delay")})
     bed.settle()
     before = Directory(bed).kept()
@@ -95,7 +95,8 @@ def test_an_uninstall_ends_the_wait_of_an_earlier_deletion(bed, waits_for, goes)
     if goes == "the CRDs":
         delete_crds(bed)
     else:
-        held = {"metadata": {"finalizers": ["example.org/held"]}}  # as its Pods hold it
+        # The finalizer keeps the namespace Terminating, as its Pods would in a real cluster.
+        held = {"metadata": {"finalizers": ["example.org/held"]}}
         bed.admin.patch(NAMESPACE, held, content_type="application/merge-patch+json")
         bed.admin.delete(NAMESPACE)
     bed.run(20, step=5)
@@ -103,8 +104,8 @@ def test_an_uninstall_ends_the_wait_of_an_earlier_deletion(bed, waits_for, goes)
     assert Directory(bed).kept() == before
 
 
-def test_a_namespace_may_come_back_with_the_same_objects():
-    """The operator watches two namespaces by name; one is deleted and made again."""
+def test_objects_are_reconciled_after_watched_namespace_is_deleted_and_recreated():
+    """The operator watches a fixed list of namespaces, and team-b is deleted and recreated."""
     bed = Bed(namespaces=frozenset({"team-a", "team-b", "lldap-system"}))
     directory = Directory(bed)
     bed.user("alice", "team-b")
@@ -126,7 +127,7 @@ def test_a_namespace_may_come_back_with_the_same_objects():
     assert directory.members("devs") == {"alice"}
 
 
-# --- answers that are not clear ----------------------------------------------------------------
+# --- failed or malformed API responses ---------------------------------------------------------
 
 UNCLEAR = {
     "forbidden": RawResponse(403, HTTPHeaderDict(), b"{}"),
@@ -151,7 +152,7 @@ def answering(answer, path):
 
 @pytest.mark.parametrize("path", [CRDS, NAMESPACE])
 @pytest.mark.parametrize("what", UNCLEAR)
-def test_an_unclear_answer_makes_a_deletion_wait(bed, what, path):
+def test_deletion_waits_while_crd_or_operator_namespace_cannot_be_read(bed, what, path):
     directory = Directory(bed)
     bed.api_transport.before = answering(UNCLEAR[what], path)
     bed.clear_logs()
@@ -173,7 +174,7 @@ def test_an_unclear_answer_makes_a_deletion_wait(bed, what, path):
     assert not directory.has_group("devs")
 
 
-def test_a_namespace_that_is_not_there_makes_a_deletion_wait():
+def test_deletion_waits_when_operator_namespace_does_not_exist():
     bed = Bed()
     bed.start(own_namespace="elsewhere")
     bed.user("alice")
@@ -185,7 +186,7 @@ def test_a_namespace_that_is_not_there_makes_a_deletion_wait():
     assert Directory(bed).has_user("alice")
 
 
-def test_both_are_asked_right_before_each_deletion(bed):
+def test_operator_reads_crd_and_own_namespace_right_before_deleting_account(bed):
     bed.clear_logs()
     order = []
 

@@ -1,4 +1,4 @@
-"""Conditions: bounded messages, times that move with the status, words that stay."""
+"""Tests for setting conditions, and for truncating and comparing their messages."""
 
 import datetime
 import uuid
@@ -24,7 +24,7 @@ START = datetime.datetime(2030, 1, 1, tzinfo=datetime.UTC)
 
 @dataclass
 class Thing:
-    """As much of a Resource as conditions need."""
+    """A stand-in for Resource with the fields that `set_condition` needs, and a fake clock."""
 
     status: Object = field(default_factory=dict)
     generation: int = 1
@@ -40,7 +40,7 @@ class Thing:
         return find(self.status, READY)
 
 
-# --- the bound -----------------------------------------------------------------------------------
+# --- message truncation --------------------------------------------------------------------------
 
 
 @pytest.mark.parametrize(
@@ -51,18 +51,19 @@ class Thing:
         ("a" * 512, "a" * 512),
         ("a" * 400 + "b" * 170, "a" * 339 + "…" + "b" * 170),
         ("ü" * 256, "ü" * 256),
-        ("ü" * 257, "ü" * 169 + "…" + "ü" * 85),  # 339 bytes would end within a character
+        # A cut after 339 bytes would split a two-byte character.
+        ("ü" * 257, "ü" * 169 + "…" + "ü" * 85),
         ("a" + "€" * 171, "a" + "€" * 112 + "…" + "€" * 56),
         ("\N{GRINNING FACE}" * 200, "\N{GRINNING FACE}" * 84 + "…" + "\N{GRINNING FACE}" * 42),
         ("lone \udcff surrogate", "lone ? surrogate"),
     ],
 )
-def test_a_message_is_cut_on_a_character(text, expected):
+def test_bounded_truncates_long_message_at_character_boundary(text, expected):
     assert bounded(text) == expected
 
 
 @given(st.text(), st.integers(min_value=3, max_value=600))
-def test_no_text_is_longer_than_its_bound_or_another_text(text, limit):
+def test_bounded_keeps_start_and_end_of_any_text_within_byte_limit(text, limit):
     cut = bounded(text, limit)
     assert len(cut.encode()) <= limit
     whole = escape_controls(text).encode(errors="replace").decode()
@@ -70,10 +71,10 @@ def test_no_text_is_longer_than_its_bound_or_another_text(text, limit):
     assert cut == whole or any(whole.startswith(a) and whole.endswith(b) for a, b in splits)
 
 
-# --- the vocabulary ------------------------------------------------------------------------------
+# --- setting a condition -------------------------------------------------------------------------
 
 
-def test_a_condition_is_whole():
+def test_set_condition_fills_in_all_condition_fields():
     thing = Thing(generation=7)
     set_condition(thing, READY, "True", "Verified", "it is there", now=thing.now)
     assert thing.status["conditions"] == [
@@ -88,7 +89,7 @@ def test_a_condition_is_whole():
     ]
 
 
-def test_conditions_of_others_are_left_alone_and_the_list_is_not_edited_in_place():
+def test_set_condition_keeps_other_conditions_and_does_not_mutate_list():
     foreign = {"type": "Audited", "status": "True", "reason": "Fine", "message": "by hand"}
     shared = [foreign]
     thing = Thing({"conditions": shared})
@@ -99,10 +100,10 @@ def test_conditions_of_others_are_left_alone_and_the_list_is_not_edited_in_place
     assert thing.status["conditions"][0] is foreign
 
 
-# --- when it changes -----------------------------------------------------------------------------
+# --- updating a condition ------------------------------------------------------------------------
 
 
-def test_the_same_again_leaves_the_very_list():
+def test_set_condition_changes_nothing_when_condition_is_identical():
     thing = Thing()
     set_condition(thing, READY, "True", "Verified", "yes", now=thing.now)
     before = thing.status["conditions"]
@@ -120,7 +121,7 @@ STATES = st.tuples(
 
 
 @given(st.lists(STATES, max_size=20))
-def test_the_time_is_that_of_the_last_change_of_the_status(states):
+def test_last_transition_time_changes_only_when_condition_status_changes(states):
     thing = Thing()
     last, since = "", ""
     for value, reason, message, generation in states:
@@ -137,7 +138,7 @@ def test_the_time_is_that_of_the_last_change_of_the_status(states):
         assert len(thing.status["conditions"]) == 1
 
 
-# --- words of servers ----------------------------------------------------------------------------
+# --- quoted server messages ----------------------------------------------------------------------
 
 
 @pytest.mark.parametrize(
@@ -151,7 +152,7 @@ def test_the_time_is_that_of_the_last_change_of_the_status(states):
         ("x" * 150 + " tail", "x" * 150 + " other tail"),
     ],
 )
-def test_what_a_server_says_with_another_id_is_the_same(one, other):
+def test_same_words_ignores_ids_and_timestamps_in_quoted_server_text(one, other):
     said = [f"lldap refused the change: {quoted(text)}" for text in (one, other)]
     assert same_words(*said)
 
@@ -159,24 +160,25 @@ def test_what_a_server_says_with_another_id_is_the_same(one, other):
 @pytest.mark.parametrize(
     ("one", "other"),
     [
-        ("user alice1 has it", "user alice2 has it"),  # our own words: a name counts
+        # Digits are significant outside a quotation, because they may be part of a name.
+        ("user alice1 has it", "user alice2 has it"),
         (f"bob: {quoted('no')}", f"bob2: {quoted('no')}"),
         (quoted("disk full"), quoted("disk gone")),
         ("", quoted("")),
     ],
 )
-def test_what_says_something_else_is_not_the_same(one, other):
+def test_same_words_is_false_when_names_or_wording_differ(one, other):
     assert not same_words(one, other)
 
 
-def test_a_message_that_was_cut_within_a_quotation_is_still_the_same():
+def test_same_words_ignores_ids_in_truncated_server_text():
     long = "reason " * 100
     said = [bounded(f"refused: {quoted(f'{number} {long}')}") for number in (1, 22)]
     assert said[0] != said[1]
     assert same_words(*said)
 
 
-def test_the_message_that_was_written_first_stays():
+def test_set_condition_keeps_old_message_when_only_request_id_differs():
     thing = Thing()
     set_condition(thing, READY, "False", "Refused", quoted("request 1"), now=thing.now)
     before = thing.status["conditions"]
@@ -187,7 +189,7 @@ def test_the_message_that_was_written_first_stays():
 
 
 @given(st.text())
-def test_a_quotation_ends_where_it_is_meant_to_end(text):
+def test_quoted_wraps_any_text_in_exactly_one_pair_of_quotation_marks(text):
     shown = quoted(text)
     assert shown.count("“") == shown.count("”") == 1
     assert shown.startswith("“")

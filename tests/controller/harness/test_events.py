@@ -1,4 +1,4 @@
-"""What is told of objects: events, lines of the log, and what becomes of them."""
+"""Tests for how `EventRecorder` logs, deduplicates, sends and retries Kubernetes events."""
 
 import logging
 import random
@@ -24,7 +24,10 @@ def refused(code, reason):
 
 
 class Setting:
-    """A recorder and its API server, which keeps the events; each of `faults` meets one call."""
+    """An EventRecorder and a fake API server that stores its events.
+
+    Each request consumes one entry of `faults` and raises it, unless the entry is None.
+    """
 
     def __init__(self):
         self.clock = FakeClock()
@@ -50,7 +53,8 @@ class Setting:
         if body["metadata"]["name"] in self.stored:
             raise refused(409, "AlreadyExists")
         self.stored[body["metadata"]["name"]] = body
-        if fault is not None:  # it was carried out, and the answer lost
+        # Simulate a response that is lost after the event has been stored.
+        if fault is not None:
             raise fault
         return {}
 
@@ -79,7 +83,7 @@ def s():
     return Setting()
 
 
-def test_an_event_says_all_that_the_server_asks_for_and_the_log_says_it_too(s, caplog):
+def test_recorder_posts_event_with_all_required_fields_and_logs_it(s, caplog):
     caplog.set_level(logging.INFO)
     s.recorder.normal(user(), "Created", "user alice")
     assert s.calls == 0, "nothing is sent by the caller"
@@ -113,7 +117,7 @@ def test_an_event_says_all_that_the_server_asks_for_and_the_log_says_it_too(s, c
     assert line.fields == about
 
 
-def test_a_warning_that_repeats_itself_is_told_every_ten_minutes(s, caplog):
+def test_repeated_warning_is_logged_once_every_ten_minutes(s, caplog):
     for _ in range(59):
         for name in ("alice", "bob"):
             s.recorder.warning(user(name), "Conflict", "held by another")
@@ -125,7 +129,7 @@ def test_a_warning_that_repeats_itself_is_told_every_ten_minutes(s, caplog):
     assert len(caplog.records) == 5
 
 
-def test_without_patch_what_was_done_is_always_told_and_makes_a_warning_news_again(s):
+def test_alternating_warning_and_normal_events_are_all_posted_without_patch_permission(s):
     s.may_patch = False
     for _ in range(2):
         s.recorder.warning(user(), "Conflict", "held by another")
@@ -134,7 +138,7 @@ def test_without_patch_what_was_done_is_always_told_and_makes_a_warning_news_aga
     assert [event["type"] for event in s.stored.values()] == ["Warning", "Normal"] * 2
 
 
-def test_only_so_many_objects_are_remembered(s, caplog, monkeypatch):
+def test_warning_deduplication_forgets_oldest_object_beyond_max_warned(s, caplog, monkeypatch):
     monkeypatch.setattr(events, "MAX_WARNED", 2)
     for name in ("a", "b", "c", "b", "a"):
         s.recorder.warning(user(name), "Conflict", "held")
@@ -142,7 +146,7 @@ def test_only_so_many_objects_are_remembered(s, caplog, monkeypatch):
     assert said == [f"LldapUser team-a/{name}: held" for name in ("a", "b", "c", "a")]
 
 
-def test_kubectl_describe_shows_events_in_their_order(s):
+def test_event_names_sort_in_chronological_order(s):
     for number in range(20):
         s.recorder.normal(user(), "Updated", f"{number:02}")
         s.clock.advance(0.001)
@@ -150,7 +154,7 @@ def test_kubectl_describe_shows_events_in_their_order(s):
     assert [s.stored[name]["note"] for name in sorted(s.stored)] == [f"{n:02}" for n in range(20)]
 
 
-def test_a_burst_is_sent_slowly_and_only_so_many_wait(s):
+def test_event_burst_is_rate_limited_and_full_queue_drops_oldest_event(s):
     for number in range(MAX_UNSENT + 1):
         s.recorder.normal(user(f"user-{number}"), "Created", "made")
     assert s.counts == {"dropped": 1}
@@ -159,7 +163,7 @@ def test_a_burst_is_sent_slowly_and_only_so_many_wait(s):
     assert not any(name.startswith("uid-user-0.") for name in s.stored), "the oldest was lost"
 
 
-def test_an_event_whose_answer_was_lost_is_not_made_twice(s):
+def test_event_is_not_duplicated_after_lost_response(s):
     s.faults.append(DeadlineExceeded("no answer", sent=True))
     s.recorder.normal(user(), "Created", "made")
     s.run(10)
@@ -168,7 +172,7 @@ def test_an_event_whose_answer_was_lost_is_not_made_twice(s):
     assert s.counts == {"created": 1}
 
 
-def test_events_wait_for_a_server_that_does_not_answer(s):
+def test_events_are_retried_until_api_server_stops_returning_429(s):
     s.faults.extend([refused(429, "TooManyRequests")] * 100)
     for name in ("alice", "bob"):
         s.recorder.normal(user(name), "Created", "made")
@@ -178,7 +182,7 @@ def test_events_wait_for_a_server_that_does_not_answer(s):
     assert s.counts == {"created": 2}
 
 
-def test_an_event_that_is_never_answered_is_given_up_after_an_hour(s):
+def test_event_is_abandoned_after_one_hour_of_retries(s):
     s.faults.extend([refused(429, "TooManyRequests")] * 1000)
     s.recorder.normal(user(), "Created", "made")
     s.run(2 * 3600)
@@ -186,7 +190,7 @@ def test_an_event_that_is_never_answered_is_given_up_after_an_hour(s):
     assert s.counts == {"failed": 1}
 
 
-def test_a_refusal_is_counted_and_holds_up_nothing(s):
+def test_forbidden_event_counts_as_failed_and_does_not_block_next_event(s):
     s.faults.append(refused(403, "Forbidden"))
     for name in ("alice", "bob"):
         s.recorder.normal(user(name), "Created", "made")
@@ -194,7 +198,7 @@ def test_a_refusal_is_counted_and_holds_up_nothing(s):
     assert s.counts == {"failed": 1, "created": 1}
 
 
-def test_the_last_events_are_sent_at_once_until_the_server_fails(s):
+def test_flush_sends_queued_events_and_stops_at_first_failure(s):
     for name in ("a", "b", "c", "d"):
         s.recorder.normal(user(name), "Created", "made")
     s.faults.extend([None, None, refused(429, "TooManyRequests")])
@@ -202,7 +206,7 @@ def test_the_last_events_are_sent_at_once_until_the_server_fails(s):
     assert (s.calls, len(s.stored)) == (3, 2)
 
 
-def test_long_notes_are_cut(s):
+def test_event_note_is_truncated_to_512_bytes(s):
     s.recorder.warning(user(), "Conflict", "é王😀" * 1000 + "\ud800")
     s.run(1)
     (event,) = s.stored.values()
@@ -210,7 +214,7 @@ def test_long_notes_are_cut(s):
 
 
 @pytest.mark.parametrize(("may_patch", "expected"), [(True, [350]), (False, [1] * 6)])
-def test_an_hour_of_one_warning_takes_few_requests(s, may_patch, expected):
+def test_warning_repeated_for_one_hour_takes_fewer_than_15_requests(s, may_patch, expected):
     s.may_patch = may_patch
     for _ in range(350):
         s.recorder.warning(user(), "Conflict", "held")
@@ -222,7 +226,7 @@ def test_an_hour_of_one_warning_takes_few_requests(s, may_patch, expected):
 
 
 @pytest.mark.parametrize("trouble", ["expired", "no answer"])
-def test_a_count_arrives_after_trouble(s, trouble):
+def test_series_count_is_stored_after_event_expires_or_patch_times_out(s, trouble):
     s.recorder.normal(user(), "DriftRepaired", "email")
     s.run(1)
     if trouble == "expired":
@@ -234,14 +238,14 @@ def test_a_count_arrives_after_trouble(s, trouble):
     assert s.series() == [2]
 
 
-def test_a_series_ends_after_half_an_hour_of_silence(s):
+def test_event_series_ends_after_30_minutes_without_repetition(s):
     for seconds in (1700, 1900, 1):
         s.recorder.warning(user(), "Conflict", "held")
         s.run(seconds)
     assert s.series() == [2, 1]
 
 
-def test_the_api_server_takes_the_count_and_no_control_character(crds, namespace):
+def test_api_server_stores_event_with_series_count_and_escaped_note(crds, namespace):
     alice, counts = user(), []
     alice.metadata["namespace"] = namespace
     with crds.client(crds.admin) as client:

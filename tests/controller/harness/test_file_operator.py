@@ -1,4 +1,7 @@
-"""An operator as the manual of 0.4.0 showed it, without `Runtime`, on both API servers."""
+"""Tests that the example operator from the manual of 0.4.0 still works.
+
+The example does not use `Runtime`. It runs against the simulated and the real API server.
+"""
 
 import subprocess
 import sys
@@ -23,7 +26,7 @@ from tests.support.envtest import MERGE, admin_of, wait_until
 
 SCRIPT = Path(__file__).parent / "file-operator" / "file_operator.py"
 CRD = SCRIPT.with_name("crd.yaml")
-# Importing one of these fails in the operator's process.
+# This script runs the example operator so that importing `lldap` or `controller.api` fails.
 WITHOUT_LLDAP = f"""
 import runpy, sys
 sys.modules["lldap"] = sys.modules["controller.api"] = None
@@ -70,7 +73,9 @@ def files(crds, namespace, tmp_path):
 
 
 @pytest.mark.slow
-def test_it_keeps_files_and_needs_nothing_of_lldap(files, namespace, tmp_path):
+def test_example_operator_creates_updates_and_deletes_files_without_importing_lldap(
+    files, namespace, tmp_path
+):
     folder = tmp_path / "files" / namespace
     motd = folder / "motd"
     files.create("motd", content="hello")
@@ -106,7 +111,9 @@ def test_it_keeps_files_and_needs_nothing_of_lldap(files, namespace, tmp_path):
     ],
     ids=["subresource", "observedGeneration"],
 )
-def test_what_a_crd_lacks_is_named_and_the_object_is_tried_again(crds, tmp_path, lacking, advice):
+def test_harness_warns_and_retries_when_crd_lacks_status_subresource_or_field(
+    crds, tmp_path, lacking, advice
+):
     group = f"{len(lacking)}.example.org"
     text = CRD.read_text().replace(lacking, "", 1).replace("example.org", group)
     (tmp_path / "crd.yaml").write_text(text)

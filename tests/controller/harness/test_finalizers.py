@@ -1,4 +1,4 @@
-"""Finalizers: ours is put on and taken off, and nobody else's entry is ever touched."""
+"""Tests for adding and removing the operator's finalizer without changing other finalizers."""
 
 import contextlib
 import copy
@@ -35,10 +35,10 @@ def patches(bed):
     return [orjson.loads(call.body) for call in bed.writes()]
 
 
-# --- putting it on -------------------------------------------------------------------------------
+# --- adding the finalizer ------------------------------------------------------------------------
 
 
-def test_the_patch_tests_the_uid_and_the_version_it_was_computed_from(bed):
+def test_finalizer_patch_has_uid_and_resource_version_preconditions(bed):
     resource = bed.create()
     uid, version = resource.uid, resource.resource_version
     ensure_finalizer(bed.kube, resource, FINALIZER)
@@ -46,14 +46,14 @@ def test_the_patch_tests_the_uid_and_the_version_it_was_computed_from(bed):
     assert tests == {"/metadata/uid": uid, "/metadata/resourceVersion": version}
 
 
-def test_two_racing_workers_put_on_one(bed):
+def test_ensure_finalizer_adds_no_duplicate_when_two_workers_race(bed):
     first, second = bed.create(finalizers=[A]), bed.get()
     assert ensure_finalizer(bed.kube, first, FINALIZER)
     assert not ensure_finalizer(bed.kube, second, FINALIZER)
     assert finalizers(bed) == [A, FINALIZER]
 
 
-def test_an_object_whose_spec_changed_meanwhile_is_stale(bed):
+def test_ensure_finalizer_raises_stale_object_after_concurrent_spec_change(bed):
     resource = bed.create()
     bed.merge({"spec": {"displayName": "Al"}})
     with pytest.raises(StaleObject):
@@ -61,12 +61,13 @@ def test_an_object_whose_spec_changed_meanwhile_is_stale(bed):
     assert finalizers(bed) == []
 
 
-def test_an_object_that_is_gone_or_another_is_gone(bed):
+def test_ensure_finalizer_raises_object_gone_when_object_was_deleted_or_recreated(bed):
     resource = bed.create()
     bed.delete()
     with pytest.raises(ObjectGone):
         ensure_finalizer(bed.kube, resource, FINALIZER)
-    bed.transport.before = on_write(status_answer(409, "Conflict"), times=1)  # gone after that
+    # The patch gets a conflict, and the read that follows finds that the object is gone.
+    bed.transport.before = on_write(status_answer(409, "Conflict"), times=1)
     with pytest.raises(ObjectGone):
         ensure_finalizer(bed.kube, resource, FINALIZER)
     bed.create()
@@ -75,7 +76,7 @@ def test_an_object_that_is_gone_or_another_is_gone(bed):
     assert finalizers(bed) == []
 
 
-def test_who_always_loses_is_stale_and_not_for_ever_at_it(bed):
+def test_ensure_finalizer_raises_stale_object_after_three_conflicts(bed):
     resource = bed.create()
     changes = iter(range(100))
 
@@ -89,10 +90,10 @@ def test_who_always_loses_is_stale_and_not_for_ever_at_it(bed):
     assert len(bed.writes()) == 3
 
 
-# --- taking it off -------------------------------------------------------------------------------
+# --- removing the finalizer ----------------------------------------------------------------------
 
 
-def test_an_object_that_is_gone_is_done(bed):
+def test_remove_finalizer_returns_false_when_object_is_not_found(bed):
     resource = bed.create(finalizers=[FINALIZER])
     bed.transport.before = on_write(status_answer(404, "NotFound"))
     assert not remove_finalizer(bed.kube, resource, FINALIZER)
@@ -105,7 +106,7 @@ def test_an_object_that_is_gone_is_done(bed):
         pytest.param(status_answer(422, "Invalid", PATCH_REFUSED), id="422"),
     ],
 )
-def test_a_refused_patch_is_read_again_and_sent_again(bed, refusal):
+def test_remove_finalizer_rereads_object_and_retries_after_409_or_422(bed, refusal):
     bed.create(finalizers=[FINALIZER])
     deleted = bed.delete()
     bed.transport.before = on_write(refusal, times=1)
@@ -115,7 +116,7 @@ def test_a_refused_patch_is_read_again_and_sent_again(bed, refusal):
     assert methods == ["PATCH", "GET", "PATCH"]
 
 
-def test_a_namesake_keeps_its_finalizer(bed):
+def test_remove_finalizer_does_not_touch_recreated_object_with_same_name(bed):
     bed.create(finalizers=[FINALIZER])
     deleted = bed.delete()
     bed.merge({"metadata": {"finalizers": []}})
@@ -124,10 +125,10 @@ def test_a_namesake_keeps_its_finalizer(bed):
     assert finalizers(bed) == [FINALIZER]
 
 
-# --- refusals for good ---------------------------------------------------------------------------
+# --- the informer cache --------------------------------------------------------------------------
 
 
-def test_the_object_that_the_lister_holds_is_never_written_to(bed):
+def test_finalizer_updates_do_not_mutate_cached_object(bed):
     listed = bed.create(finalizers=[A]).raw
     before = copy.deepcopy(listed)
     resource = Resource(listed)
@@ -149,7 +150,7 @@ def _shared_bed():
 
 
 class Others:
-    """Controllers and people with finalizers, labels and wishes of their own."""
+    """Simulates other clients that edit the object's finalizers, labels and spec."""
 
     def __init__(self, bed, finalizers):
         self.bed = bed
@@ -172,8 +173,8 @@ class Others:
 
 @settings(max_examples=60)
 @given(st.data())
-def test_whatever_others_do_meanwhile_only_our_entry_changes(data):
-    """What others put on and took off is there, ours is as the call says."""
+def test_finalizer_updates_preserve_other_finalizers_under_concurrent_edits(data):
+    """The operator's own finalizer changes only if the call returns True."""
     bed = _shared_bed()
     others = Others(bed, data.draw(st.lists(st.sampled_from([A, B, FINALIZER]), unique=True)))
     puts_on = data.draw(st.booleans())

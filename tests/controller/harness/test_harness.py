@@ -1,4 +1,4 @@
-"""One pass over one object: what becomes of it, and what the object says."""
+"""Tests for the conditions, events, finalizer and requeue that result from a single reconcile."""
 
 import logging
 
@@ -95,27 +95,27 @@ PASSES = {
 
 
 @pytest.mark.parametrize(("outcome", "again", "conditions"), PASSES.values(), ids=PASSES)
-def test_what_came_out_decides_the_conditions_and_the_next_look(bed, outcome, again, conditions):
+def test_handler_outcome_determines_conditions_and_requeue_delay(bed, outcome, again, conditions):
     bed.run(FooHandler(outcome=fail(Reason.CONFLICT, "before")))
     bed.run(FooHandler(outcome=progressing(Reason.PROGRESSING, "before")))
     assert plain(bed.run(FooHandler(outcome=outcome))) == again
     assert bed.types() == conditions
 
 
-def test_the_finalizer_is_on_before_anything_is_done(bed):
+def test_finalizer_is_added_before_handler_runs(bed):
     handler = FooHandler()
     handler.converge = lambda _resource, _client: converged("Verified", str(bed.get().finalizers))
     bed.run(handler)
     assert bed.shown() == ("True", "Verified", f"['{FINALIZER}']")
 
 
-def test_a_kind_without_finalizer_gets_none(bed):
+def test_no_finalizer_is_added_when_handler_declares_none(bed):
     bed.run(FooHandler(finalizer=""))
     assert bed.get().finalizers == []
     assert bed.shown()[0] == "True"
 
 
-def test_nothing_is_done_without_a_client(bed):
+def test_handler_is_not_called_when_lldap_client_is_unavailable(bed):
     bed.unresolved = fail(Reason.LLDAP_UNAVAILABLE, "down")
     handler = FooHandler()
     assert bed.run(handler).error is bed.unresolved
@@ -123,13 +123,13 @@ def test_nothing_is_done_without_a_client(bed):
     assert handler.calls == []
 
 
-def test_every_pass_shows_the_generation_that_it_saw(bed):
+def test_failed_reconcile_updates_observed_generation(bed):
     bed.merge({"spec": {"displayName": "Al"}})
     bed.run(FooHandler(outcome=fail(Reason.CONFLICT, "m")))
     assert bed.get().recorded["observedGeneration"] == bed.ready()["observedGeneration"] == 2
 
 
-def test_an_unknown_error_shows_its_type_alone_and_is_logged_whole(bed, caplog):
+def test_unexpected_exception_shows_only_its_type_in_status_and_logs_traceback(bed, caplog):
     bed.run(FooHandler(outcome=KeyError("hunter2")))
     message = "team-a/alice: unexpected KeyError; see the log"
     assert bed.shown() == ("False", "InternalError", message)
@@ -140,7 +140,9 @@ def test_an_unknown_error_shows_its_type_alone_and_is_logged_whole(bed, caplog):
 @pytest.mark.parametrize(
     ("ended", "expected"), [(ObjectGone(), DONE), (StaleObject(), LATER), (NotLeader(), LATER)]
 )
-def test_what_ends_a_pass_is_no_failure_of_its_object(bed, ended, expected):
+def test_object_gone_stale_object_and_not_leader_errors_write_no_status_or_event(
+    bed, ended, expected
+):
     assert bed.run(FooHandler(outcome=ended)) == expected
     assert bed.get().recorded == {}
     assert bed.events == []
@@ -149,7 +151,7 @@ def test_what_ends_a_pass_is_no_failure_of_its_object(bed, ended, expected):
 # --- events --------------------------------------------------------------------------------------
 
 
-def test_a_failure_is_told_bounded_and_success_is_not(bed):
+def test_failed_reconcile_emits_truncated_warning_and_success_emits_no_event(bed):
     bed.run()
     assert bed.events == []
     bed.run(FooHandler(outcome=fail(Reason.REFUSED, "bad <tag> \n" + "ü" * 600)))
@@ -159,14 +161,14 @@ def test_a_failure_is_told_bounded_and_success_is_not(bed):
     assert len(note.encode()) <= 512
 
 
-def test_who_waits_to_be_woken_is_told_of_once(bed):
+def test_object_waiting_for_lldap_gets_one_warning_across_reconciles(bed):
     waiting = FooHandler(outcome=fail(Reason.LLDAP_UNAVAILABLE, "m", after=UNTIL_WOKEN))
     for _ in range(3):
         bed.run(waiting)
     assert bed.events == [("Warning", "LldapUnavailable", "m")]
 
 
-def test_an_ordinary_wait_is_told_of_when_it_lasts(bed):
+def test_dependency_not_ready_emits_warning_only_after_one_minute(bed):
     waiting = FooHandler(outcome=fail(Reason.DEPENDENCY_NOT_READY, "m"))
     for _ in range(7):
         assert bed.events == []
@@ -175,10 +177,10 @@ def test_an_ordinary_wait_is_told_of_when_it_lasts(bed):
     assert bed.events == [("Warning", "DependencyNotReady", "m")]
 
 
-# --- hold ----------------------------------------------------------------------------------------
+# --- pause ---------------------------------------------------------------------------------------
 
 
-def test_what_is_held_keeps_its_status_and_for_which_generation_it_was(bed):
+def test_pausing_keeps_ready_status_and_observed_generation(bed):
     bed.run()
     before = bed.ready()
     bed.clock.advance(60)
@@ -189,7 +191,7 @@ def test_what_is_held_keeps_its_status_and_for_which_generation_it_was(bed):
 
 
 @pytest.mark.parametrize(("annotations", "status"), [({}, "Unknown"), (DRY_RUN, "True")])
-def test_what_was_never_reconciled_is_held_for_no_generation(annotations, status):
+def test_pausing_unreconciled_object_sets_observed_generation_to_zero(annotations, status):
     bed = HarnessBed()
     bed.create(annotations=annotations)
     if annotations:
@@ -206,7 +208,7 @@ OTHER = "example.org/other"
 
 
 @pytest.mark.parametrize(("policy", "call"), [(DELETE, "delete"), (RETAIN, "let go")])
-def test_the_finalizer_stays_until_the_work_of_the_policy_is_done(deleted, policy, call):
+def test_finalizer_stays_until_handler_completes_deletion_policy(deleted, policy, call):
     handler = FooHandler(policy=policy, deletion=fail(Reason.SECRET_NOT_FOUND, "not yet"))
     assert plain(deleted.run(handler)) == (30.0, False, False)
     assert deleted.shown() == ("False", "SecretNotFound", "not yet")
@@ -217,7 +219,7 @@ def test_the_finalizer_stays_until_the_work_of_the_policy_is_done(deleted, polic
     assert not deleted.exists()
 
 
-def test_others_finalizers_stay_and_their_objects_too():
+def test_deletion_runs_once_and_keeps_finalizers_of_other_controllers():
     bed, handler = HarnessBed(), FooHandler()
     bed.create(finalizers=[OTHER, FINALIZER])
     bed.delete()
@@ -227,7 +229,7 @@ def test_others_finalizers_stay_and_their_objects_too():
     assert handler.calls == ["delete"]
 
 
-def test_a_deletion_waits_for_the_client_that_it_needs(deleted):
+def test_deletion_waits_for_lldap_client_unless_policy_is_retain(deleted):
     deleted.unresolved = fail(Reason.LLDAP_UNAVAILABLE, "down")
     deleted.run()
     assert deleted.get().finalizers == [FINALIZER]
@@ -238,7 +240,7 @@ def test_a_deletion_waits_for_the_client_that_it_needs(deleted):
 # --- dry run -------------------------------------------------------------------------------------
 
 
-def test_dry_run_plans_and_says_so_once():
+def test_dry_run_shows_plan_in_status_and_emits_one_event():
     bed, handler = HarnessBed(), FooHandler()
     bed.create(annotations=DRY_RUN)
     for _ in range(2):
@@ -251,7 +253,7 @@ def test_dry_run_plans_and_says_so_once():
     assert bed.shown()[2] == f"dry-run: would do: nothing{END}"
 
 
-def test_a_plan_that_would_fail_is_an_answer_and_looked_at_again():
+def test_dry_run_reports_predicted_failure_and_requeues_object():
     bed = HarnessBed()
     bed.create(annotations=DRY_RUN)
     result = bed.run(FooHandler(planned=fail(Reason.CONFLICT, "bob has it")))
@@ -259,7 +261,7 @@ def test_a_plan_that_would_fail_is_an_answer_and_looked_at_again():
     assert result == Result(requeue_after=600.0)
 
 
-def test_a_deletion_in_dry_run_waits_while_it_would_delete_something(deleted):
+def test_dry_run_blocks_deletion_that_would_delete_owned_entry(deleted):
     deleted.merge({"metadata": {"annotations": DRY_RUN}})
     handler = FooHandler()
     deleted.run(handler)
@@ -276,7 +278,7 @@ def test_a_deletion_in_dry_run_waits_while_it_would_delete_something(deleted):
     ("policy", "owned", "uninstalling"),
     [(RETAIN, True, False), (DELETE, False, False), (DELETE, True, True)],
 )
-def test_a_deletion_in_dry_run_that_deletes_nothing_goes_on(deleted, policy, owned, uninstalling):
+def test_dry_run_allows_deletion_that_would_delete_no_entry(deleted, policy, owned, uninstalling):
     deleted.merge({"metadata": {"annotations": DRY_RUN}})
     deleted.uninstalling = uninstalling
     handler = FooHandler(policy=policy, owned=owned)
@@ -285,7 +287,7 @@ def test_a_deletion_in_dry_run_that_deletes_nothing_goes_on(deleted, policy, own
     assert not deleted.exists()
 
 
-def test_what_an_object_owns_is_not_known_without_a_client(deleted):
+def test_deletion_in_dry_run_keeps_finalizer_while_lldap_is_unavailable(deleted):
     deleted.merge({"metadata": {"annotations": DRY_RUN}})
     deleted.unresolved = fail(Reason.LLDAP_UNAVAILABLE, "down")
     deleted.run(FooHandler(owned=False))
@@ -294,7 +296,7 @@ def test_what_an_object_owns_is_not_known_without_a_client(deleted):
 
 
 @pytest.mark.parametrize("finalizers", [[], [FINALIZER]])
-def test_a_pass_from_a_cache_that_lags_erases_no_field_of_the_status(finalizers):
+def test_reconcile_from_stale_cache_preserves_newer_status_fields(finalizers):
     bed = HarnessBed()
     bed.create(finalizers=finalizers)
     cached, resource = bed.get(), bed.get()

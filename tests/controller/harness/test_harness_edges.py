@@ -1,4 +1,4 @@
-"""Objects at the edges: odd ones, old CRDs, many at once, the end of a term."""
+"""Tests for reconciling with unusual metadata, with an outdated CRD, and after losing the Lease."""
 
 import os
 
@@ -21,7 +21,7 @@ CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 # --- odd objects ---------------------------------------------------------------------------------
 
 
-def test_long_names_and_odd_annotation_keys_are_no_trouble(bed, directory):
+def test_user_with_long_name_and_unusual_annotations_is_reconciled_and_deleted(bed, directory):
     name = "a" * 63 + "." + ".".join(["b" * 62] * 3)
     assert len(name) == 252
     odd_key = {"example.test/a_b": "x", f"{GROUP}/reconcile-at": "a/b~c"}
@@ -37,7 +37,7 @@ def test_long_names_and_odd_annotation_keys_are_no_trouble(bed, directory):
 
 
 def old_crd(bed, *lacking):
-    """The CRD of the users as an older release had it; what it gives back makes it new again."""
+    """Remove status fields from the LldapUser CRD, and return a function that restores them."""
     path = f"{CRDS}/{LLDAP_USER.crd_name}"
     new = bed.admin.get(path)
     old = orjson.loads(orjson.dumps(new))
@@ -55,14 +55,15 @@ def old_crd(bed, *lacking):
     return lambda: put(new["spec"])
 
 
-def test_an_old_crd_under_a_new_operator_is_told_of_and_makes_no_hot_loop(bed, directory):
+def test_outdated_crd_causes_one_warning_and_no_hot_loop(bed, directory):
     bed.user("first")
     bed.settle()
     upgrade = old_crd(bed, "managed", "origin")
     bed.settle()
     bed.clear_logs()
     bed.user("alice")
-    bed.run(500, step=5)  # no resync yet
+    # Stop before the first periodic resync.
+    bed.run(500, step=5)
     assert directory.has_user("alice")
     assert bed.mutations() == ["createUser"]
     assert status_writes(bed) == 1
@@ -74,11 +75,11 @@ def test_an_old_crd_under_a_new_operator_is_told_of_and_makes_no_hot_loop(bed, d
     assert bed.ready("LldapUser", "alice") == VERIFIED
 
 
-# --- the end of a term ---------------------------------------------------------------------------
+# --- loss of leadership --------------------------------------------------------------------------
 
 
 class Fence:
-    """Writes are allowed until it falls."""
+    """A fake leadership check that raises NotLeader once `fallen` is set."""
 
     fallen = False
 
@@ -101,7 +102,7 @@ def start_fenced(bed, fence):
 
 
 @pytest.mark.parametrize("last_call", ["createUser", "/auth/opaque/register/finish"])
-def test_nothing_is_written_once_the_term_is_over_and_the_next_one_goes_on(
+def test_operator_stops_writing_after_losing_leadership_and_next_leader_resumes(
     bed, directory, last_call
 ):
     bed.secret("s", b"correct horse battery")
@@ -113,7 +114,8 @@ def test_nothing_is_written_once_the_term_is_over_and_the_next_one_goes_on(
     def fall(call, forward):
         if call.operation == last_call:
             fence.fallen = True
-            transport.calls.clear()  # What was written within the term does not count.
+            # Ignore the requests that the operator made while it was still the leader.
+            transport.calls.clear()
         return forward(call)
 
     bed.lldap.hooks.append(fall)

@@ -1,4 +1,4 @@
-"""What the harness makes of an API server that does not take its writes."""
+"""Tests for how the harness handles failed status and finalizer writes to the API server."""
 
 import pytest
 
@@ -10,10 +10,13 @@ from tests.support.kubebed import FINALIZER, on_write, raw_answer, status_answer
 
 PATCH_TYPED = "failed to create typed patch object: .status.x: field not declared in schema"
 
-REST = (600.0, False, True)  # a rest: terminal
+# Expected results as (requeue_after, rate_limited, terminal). REST is a terminal failure, which
+# is retried only after ten minutes.
+REST = (600.0, False, True)
 BACK_OFF = (None, True, False)
 
-# What the API server answers to every write of that part: what follows, what is told.
+# Each case gives the API server's response to a write, the expected result of the reconcile, and
+# the expected event reasons.
 ANSWERS = {
     "403": (status_answer(403, "Forbidden"), BACK_OFF, ["Forbidden"]),
     "401": (status_answer(401, "Unauthorized"), BACK_OFF, ["Forbidden"]),
@@ -50,7 +53,7 @@ def works(_call):
 
 
 @each_answer
-def test_a_status_that_is_not_taken(bed, answer, expected, told):
+def test_failed_status_write_emits_warning_and_requeues_object(bed, answer, expected, told):
     bed.create()
     bed.transport.before = on_write(answer, part="/status")
     result = bed.run()
@@ -64,17 +67,18 @@ def test_a_status_that_is_not_taken(bed, answer, expected, told):
 
 
 @each_answer
-def test_a_finalizer_that_is_not_taken_shows_on_the_object(bed, answer, expected, told):
+def test_failure_to_add_finalizer_skips_handler_and_sets_ready_false(bed, answer, expected, told):
     bed.create()
     bed.transport.before = on_write(answer, part="/alice")
     handler = FooHandler()
     assert plain(bed.run(handler)) == expected
-    assert handler.calls == []  # nothing is done that nobody would undo
+    # The handler must not run, because without a finalizer its work would never be cleaned up.
+    assert handler.calls == []
     assert bed.shown()[:2] == ("False", told[0])
     assert [reason for _, reason, _ in bed.events] == told
 
 
-def test_a_finalizer_that_does_not_come_off_shows_on_the_object(bed):
+def test_failure_to_remove_finalizer_sets_ready_false_and_is_retried(bed):
     bed.create(finalizers=[FINALIZER])
     bed.delete()
     bed.transport.before = on_write(status_answer(403, "Forbidden"), part="/alice")
@@ -86,7 +90,7 @@ def test_a_finalizer_that_does_not_come_off_shows_on_the_object(bed):
 
 
 @pytest.mark.parametrize("part", ["/status", "/alice"])
-def test_an_object_that_is_gone_is_forgotten_and_no_error(bed, part):
+def test_reconcile_ends_without_error_when_object_is_deleted_during_write(bed, part):
     bed.create()
 
     def remove(call):
@@ -99,7 +103,7 @@ def test_an_object_that_is_gone_is_forgotten_and_no_error(bed, part):
     assert bed.events == []
 
 
-def test_a_conflict_for_ever_is_left_to_the_queue_and_no_error(bed):
+def test_persistent_409_on_status_write_requeues_without_event(bed):
     bed.create()
     bed.transport.before = on_write(status_answer(409, "Conflict"), part="/status")
     assert bed.run() == LATER
@@ -110,22 +114,23 @@ def test_a_conflict_for_ever_is_left_to_the_queue_and_no_error(bed):
     ("answer", "events"),
     [(status_answer(500, "InternalError"), 2), (status_answer(409, "Conflict"), 1)],
 )
-def test_the_objects_own_failure_is_not_lost_when_its_status_is_not_taken(bed, answer, events):
-    """Else an lldap that is down would stay unknown while the API server stumbles.
+def test_handler_error_is_still_reported_when_status_write_fails(bed, answer, events):
+    """Otherwise an API server failure would hide the handler's error, such as an lldap outage.
 
-    That somebody else was faster is no failure, and no event.
+    A 409 only means that another client wrote first, so it adds no second event.
     """
     bed.create(finalizers=[FINALIZER])
     error = fail("SecretNotFound", "no Secret")
     bed.transport.before = on_write(answer, part="/status")
     result = bed.run(FooHandler(outcome=error))
     assert result.error is error
-    assert result.rate_limited  # soon: the object does not say it yet
+    # The retry comes soon, because the status does not show the error yet.
+    assert result.rate_limited
     assert ("Warning", "SecretNotFound", "no Secret") in bed.events
     assert len(bed.events) == events
 
 
-def test_a_failure_of_an_object_that_is_gone_is_forgotten(bed):
+def test_handler_error_is_dropped_when_object_no_longer_exists(bed):
     resource = bed.create(finalizers=[FINALIZER])
     bed.merge({"metadata": {"finalizers": []}})
     bed.delete()
@@ -136,7 +141,7 @@ def test_a_failure_of_an_object_that_is_gone_is_forgotten(bed):
 @pytest.mark.parametrize(
     "fault", [status_answer(500, "InternalError"), ConnectionFailed("reset", sent=True)]
 )
-def test_a_first_fault_of_the_api_server_passes_without_a_word(bed, fault):
+def test_first_nine_api_server_failures_are_retried_without_event(bed, fault):
     bed.create(finalizers=[FINALIZER])
     bed.transport.before = on_write(fault, part="/status")
     for bed.failures in range(12):
@@ -144,7 +149,7 @@ def test_a_first_fault_of_the_api_server_passes_without_a_word(bed, fault):
     assert len(bed.events) == 3
 
 
-def test_a_pause_that_the_api_server_asks_for_is_kept(bed):
+def test_requeue_delay_honours_retry_after_header(bed):
     bed.create(finalizers=[FINALIZER])
     bed.failures = 0
     busy = raw_answer(429, b"Too many requests", **{"Retry-After": "7"})
@@ -152,7 +157,7 @@ def test_a_pause_that_the_api_server_asks_for_is_kept(bed):
     assert plain(bed.run()) == (7.0, False, False)
 
 
-def test_a_lost_answer_is_found_out_by_the_next_pass(bed):
+def test_next_reconcile_succeeds_after_lost_response_to_finalizer_patch(bed):
     bed.create()
 
     def lose(_call, _status):
@@ -167,7 +172,7 @@ def test_a_lost_answer_is_found_out_by_the_next_pass(bed):
     assert bed.shown()[:2] == ("True", "Verified")
 
 
-def test_a_lost_answer_and_a_cache_that_lags_erase_no_field_of_the_status(bed):
+def test_status_fields_survive_lost_response_followed_by_stale_cache(bed):
     bed.create(finalizers=[FINALIZER])
     cached, resource = bed.get(), bed.get()
     resource.status["managed"] = ["phone"]
@@ -184,7 +189,7 @@ def test_a_lost_answer_and_a_cache_that_lags_erase_no_field_of_the_status(bed):
     assert bed.get().recorded["managed"] == ["phone"]
 
 
-def test_a_status_that_was_not_stored_holds_no_handler_up_and_costs_one_read(bed):
+def test_failed_status_write_does_not_block_handler_and_causes_one_extra_get(bed):
     bed.create(finalizers=[FINALIZER])
     bed.run()
     cached, handler = bed.get().raw, FooHandler(outcome=progressing("Progressing", "later"))

@@ -1,4 +1,4 @@
-"""The lifecycle of objects on a whole operator: what is written, how often, and what never."""
+"""Tests for when a complete operator writes an object's status and finalizer."""
 
 import orjson
 
@@ -21,7 +21,7 @@ def status_writes(bed, name="alice"):
 
 
 def odd(counter):
-    """lldap refuses creations in words that nobody knows, each time with another id."""
+    """Return a hook that fails createUser with an unknown error and a new request id each time."""
 
     def hook(call, forward):
         if call.operation != "createUser":
@@ -33,7 +33,7 @@ def odd(counter):
     return hook
 
 
-def test_an_error_text_with_a_varying_part_is_written_once(bed):
+def test_status_is_written_once_when_lldap_errors_differ_only_in_request_id(bed):
     bed.settle()
     asked = iter(range(10**6))
     bed.lldap.hooks.append(odd(asked))
@@ -45,10 +45,11 @@ def test_an_error_text_with_a_varying_part_is_written_once(bed):
     assert bed.ready("LldapUser", "alice") == ("False", "Refused")
     assert "request req-0 at" in bed.message("LldapUser", "alice")
     assert status_writes(bed) == 1
-    assert next(asked) < 20  # the back-off holds although events arrive
+    # The watch events from the 60 label changes do not bypass the back-off.
+    assert next(asked) < 20
 
 
-def test_a_spec_edited_during_a_slow_pass_is_reconciled_next(bed, directory):
+def test_spec_edited_during_reconcile_is_applied_by_next_reconcile(bed, directory):
     bed.user("alice")
     bed.settle()
     seen = []
@@ -71,13 +72,14 @@ def test_a_spec_edited_during_a_slow_pass_is_reconciled_next(bed, directory):
     bed.api_transport.after = after
     bed.merge("LldapUser", "alice", {"spec": {"displayName": "first"}})
     bed.run(5)
-    assert (2, "True") not in seen  # generation 3 was there before it could be written
+    # The spec reached generation 3 before the status of generation 2 could be written.
+    assert (2, "True") not in seen
     assert seen[-1] == (3, "True")
     assert condition(bed)["observedGeneration"] == 3
     assert directory.user("alice").columns["display_name"] == "second"
 
 
-def test_an_object_deleted_before_its_status_is_written_is_forgotten(bed):
+def test_object_deleted_before_status_write_causes_no_error_or_retry(bed):
     bed.settle()
 
     def deleted_meanwhile(call):
@@ -107,7 +109,7 @@ def errors(bed):
 # --- finalizers ----------------------------------------------------------------------------------
 
 
-def test_a_finalizer_that_somebody_takes_off_is_put_on_again(bed):
+def test_manually_removed_finalizer_is_added_again(bed):
     bed.user("alice")
     bed.settle()
     bed.merge("LldapUser", "alice", {"metadata": {"finalizers": []}})
@@ -118,7 +120,7 @@ def test_a_finalizer_that_somebody_takes_off_is_put_on_again(bed):
 # --- beside GitOps -------------------------------------------------------------------------------
 
 
-def test_a_manifest_that_is_applied_again_and_again_changes_nothing(bed):
+def test_reapplying_unchanged_manifest_causes_no_api_writes(bed):
     bed.user("alice", displayName="Al")
     bed.settle()
     before = bed.get("LldapUser", "alice")

@@ -1,4 +1,4 @@
-"""Handlers that were written for the two forms of the harness of 0.1.0, with their imports."""
+"""Tests that the import paths and both `Harness` constructors of release 0.1.0 still work."""
 
 from controller.clock import SystemClock
 from controller.harness.explain import explain
@@ -25,7 +25,7 @@ class WithoutPolicy(Handler):
         self.deleted = True
 
 
-def test_with_a_config_a_handler_without_a_policy_deletes():
+def test_harness_built_from_config_defaults_to_deletion_policy_delete():
     bed, handler, own_writes, errors = ApiServerBed(), WithoutPolicy(), OwnWrites(), []
     kube = Kube(bed.admin, own_writes)
     config = HarnessConfig(
@@ -44,14 +44,14 @@ def test_with_a_config_a_handler_without_a_policy_deletes():
     assert (handler.deleted, bed.exists()) == (True, False)
 
 
-def test_with_keywords_a_handler_without_a_policy_retains():
+def test_harness_built_from_keyword_arguments_defaults_to_deletion_policy_retain():
     bed, handler = HarnessBed(), WithoutPolicy()
     assert bed.run(handler, bed.create()).terminal
     bed.run(handler, bed.delete())
     assert (handler.deleted, bed.exists()) == (False, False)
 
 
-def test_a_handler_can_update_a_secret():
+def test_update_secret_stores_new_data():
     kube, metadata = ApiServerBed().kube, {"namespace": "team-a", "name": "s"}
     kube.create_secret({"apiVersion": "v1", "kind": "Secret", "metadata": metadata})
     kube.update_secret(kube.secret("team-a", "s"), data={"a": "Yg=="}, owners=[])

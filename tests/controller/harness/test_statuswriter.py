@@ -1,4 +1,4 @@
-"""Statuses: the whole of ours, only when it changed, never over a newer object."""
+"""Tests that `StatusWriter` applies the status only when it changed, and handles conflicts."""
 
 from contextlib import suppress
 
@@ -29,7 +29,7 @@ def make_ready(bed, resource):
 # --- what is written, and when -------------------------------------------------------------------
 
 
-def test_a_change_is_written_by_apply_with_the_version_it_was_computed_from(bed):
+def test_persist_writes_status_by_server_side_apply_with_resource_version(bed):
     resource = bed.create()
     version = resource.resource_version
     make_ready(bed, resource)
@@ -45,14 +45,14 @@ def test_a_change_is_written_by_apply_with_the_version_it_was_computed_from(bed)
     assert not bed.kube.wrote(bed.merge({"metadata": {"labels": {"team": "blue"}}}).raw)
 
 
-def test_an_empty_draft_of_a_new_object_is_no_change(bed):
+def test_persist_writes_nothing_when_new_status_has_only_null_fields(bed):
     resource = bed.create()
     resource.status["server"] = None
     assert not bed.status.persist(resource)
     assert bed.writes() == []
 
 
-def test_the_whole_status_is_sent_each_time_and_what_is_left_out_goes(bed):
+def test_persist_removes_fields_omitted_from_new_status(bed):
     resource = bed.create()
     make_ready(bed, resource)
     resource.status["userId"] = "alice"
@@ -64,7 +64,7 @@ def test_the_whole_status_is_sent_each_time_and_what_is_left_out_goes(bed):
     assert set(bed.get().recorded) == {"instance", "origin", "conditions"}
 
 
-def test_conditions_of_others_stay_theirs(bed):
+def test_persist_neither_sends_nor_removes_conditions_of_other_controllers(bed):
     resource = bed.create()
     make_ready(bed, resource)
     bed.status.persist(resource)
@@ -95,7 +95,7 @@ def test_conditions_of_others_stay_theirs(bed):
 # --- conflicts -----------------------------------------------------------------------------------
 
 
-def test_a_second_conflict_is_left_to_the_next_pass(bed):
+def test_persist_raises_stale_object_after_second_conflict(bed):
     resource = bed.create()
     make_ready(bed, resource)
     changes = iter(range(9))
@@ -110,10 +110,10 @@ def test_a_second_conflict_is_left_to_the_next_pass(bed):
     assert len(bed.writes()) == 2
 
 
-# --- failures ------------------------------------------------------------------------------------
+# --- the write callback --------------------------------------------------------------------------
 
 
-def test_who_wants_to_know_is_told_of_each_write_and_of_no_other_pass():
+def test_status_writer_calls_callback_only_when_status_is_written():
     seen = []
     bed = ApiServerBed(lambda resource: seen.append(resource.key))
     resource = bed.create()
@@ -143,12 +143,12 @@ def ready_object(**condition):
         ({"metadata": {"generation": 2}, "status": {"conditions": None}}, False),
     ],
 )
-def test_ready_counts_for_the_generation_that_the_object_has(obj, expected):
+def test_is_ready_requires_true_ready_condition_for_current_generation(obj, expected):
     assert is_ready(obj) is expected
 
 
 @pytest.mark.parametrize("is_answered", [True, False])
-def test_an_event_that_is_faster_than_the_answer_waits_for_it(bed, is_answered):
+def test_watch_event_during_status_write_is_deferred_until_write_ends(bed, is_answered):
     resource, told = bed.create(), []
     make_ready(bed, resource)
 

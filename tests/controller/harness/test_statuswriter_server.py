@@ -1,4 +1,4 @@
-"""On both API servers: what finalizers and statuses rely on of it."""
+"""Tests for finalizer and status writes against the simulated and the real API server."""
 
 import pytest
 
@@ -23,7 +23,7 @@ A, B = "example.org/a", "example.org/b"
 
 
 class Server:
-    """One user on the server, the operator's hand on it, and a person's."""
+    """Access to one LldapUser, through the operator's clients and through direct API requests."""
 
     def __init__(self, rest, key):
         self.rest, self.key = rest, key
@@ -71,7 +71,7 @@ def server(crds, key):
         transport.close()
 
 
-def test_only_our_entry_changes_whoever_else_is_at_it(server):
+def test_finalizer_updates_preserve_concurrent_changes_to_other_finalizers(server):
     stale = server.create(A, B)
     server.merge({"metadata": {"finalizers": [B]}})
     assert ensure_finalizer(server.kube, stale, FINALIZER)
@@ -82,14 +82,14 @@ def test_only_our_entry_changes_whoever_else_is_at_it(server):
     assert server.get().finalizers == [B, A]
 
 
-def test_one_that_came_in_between_is_not_replaced(server):
+def test_ensure_finalizer_keeps_finalizer_added_concurrently_to_empty_list(server):
     stale = server.create()
     server.merge({"metadata": {"finalizers": [A]}})
     assert ensure_finalizer(server.kube, stale, FINALIZER)
     assert server.get().finalizers == [A, FINALIZER]
 
 
-def test_an_object_that_is_being_deleted_gets_no_finalizer(server):
+def test_ensure_finalizer_raises_stale_object_when_object_is_terminating(server):
     stale = server.create(A)
     server.delete()
     with pytest.raises(StaleObject):
@@ -97,7 +97,7 @@ def test_an_object_that_is_being_deleted_gets_no_finalizer(server):
     assert server.get().finalizers == [A]
 
 
-def test_the_last_finalizer_lets_the_object_go(server):
+def test_removing_last_finalizer_completes_deletion_of_object(server):
     server.create(FINALIZER)
     server.delete()
     deleted = server.get()
@@ -107,7 +107,7 @@ def test_the_last_finalizer_lets_the_object_go(server):
         server.get()
 
 
-def test_a_status_is_written_once_and_a_change_of_nothing_is_none(server):
+def test_persist_skips_write_when_status_is_unchanged(server):
     assert server.status.persist(server.ready(server.create()))
     version = server.get().resource_version
     assert not server.status.persist(server.ready(server.get()))
@@ -116,7 +116,7 @@ def test_a_status_is_written_once_and_a_change_of_nothing_is_none(server):
     assert recorded["conditions"][0]["observedGeneration"] == 1
 
 
-def test_a_status_survives_a_label_and_not_an_edit_of_the_spec(server):
+def test_persist_succeeds_after_concurrent_label_change_but_fails_after_spec_change(server):
     stale = server.ready(server.create())
     server.merge({"metadata": {"labels": {"team": "blue"}}})
     assert server.status.persist(stale)
@@ -127,7 +127,7 @@ def test_a_status_survives_a_label_and_not_an_edit_of_the_spec(server):
     assert "userId" not in server.get().recorded
 
 
-def test_a_late_status_lands_on_no_namesake_and_makes_no_object(server):
+def test_persist_raises_object_gone_when_object_was_deleted_or_recreated(server):
     late = server.ready(server.create())
     server.delete()
     with pytest.raises(ObjectGone):
@@ -138,13 +138,13 @@ def test_a_late_status_lands_on_no_namesake_and_makes_no_object(server):
     assert server.get().recorded == {}
 
 
-def test_clearing_gives_the_whole_status_back(server):
+def test_clear_removes_all_status_fields(server):
     server.status.persist(server.ready(server.create()))
     server.status.clear(server.get())
     assert server.get().recorded == {}
 
 
-def test_a_field_that_the_crd_lacks_is_refused_for_good(server):
+def test_status_field_missing_from_crd_fails_with_reason_unsupported_server(server):
     with pytest.raises(StatusError) as raised:
         server.status.persist(server.ready(server.create(), unheard="of"))
     assert explain(raised.value).reason == Reason.UNSUPPORTED_SERVER

@@ -1,4 +1,4 @@
-"""Candidates for a Lease, and the server that holds it."""
+"""Test doubles for leader election: candidates, and a fake API server that stores the Lease."""
 
 import copy
 import random
@@ -17,7 +17,7 @@ def refused(code, reason=""):
 
 
 class LeaseServer:
-    """Holds the Lease as the API server does: an update of a stale version is refused."""
+    """A fake API server that stores one Lease and rejects updates with a stale resourceVersion."""
 
     def __init__(self, **spec):
         self.lease = None
@@ -33,7 +33,7 @@ class LeaseServer:
         return copy.deepcopy(self.lease)
 
     def edit(self, **spec):
-        """Somebody changes the Lease by hand."""
+        """Change fields of the Lease's spec, as a manual edit would."""
         self.store({**self.lease, "spec": {**self.lease["spec"], **spec}})
 
     def answer(self, method, body):
@@ -51,9 +51,10 @@ class LeaseServer:
 
 
 class Candidate:
-    """An elector, its way to the server and all that it tells; each of `faults` meets one call.
+    """A LeaderElector with a fake REST client, which records its requests and callbacks.
 
-    A fault is called with what the server would do and the call's deadline.
+    Each request consumes one entry of `faults`, or uses `broken` if `faults` is empty. A fault is
+    called with a function that performs the request, and with the request's timeout.
     """
 
     def __init__(self, server, clock, name="a", is_first=False):

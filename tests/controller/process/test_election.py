@@ -1,4 +1,4 @@
-"""Taking, keeping and giving back the Lease, on a server that answers as the API server does."""
+"""Tests for acquiring, renewing and releasing the Lease against a fake API server."""
 
 import pytest
 
@@ -20,7 +20,7 @@ def passes(do, _timeout):
 
 
 def after(act):
-    """Something happens between sending and the server."""
+    """Return a fault that calls `act` just before the server handles the request."""
 
     def fault(do, _timeout):
         act()
@@ -30,7 +30,7 @@ def after(act):
 
 
 def hangs(clock, *, done=False):
-    """No answer within the deadline; `done`: the server did it all the same."""
+    """Return a fault that times out. With `done`, the server still performs the request."""
 
     def fault(do, timeout):
         if done:
@@ -53,10 +53,10 @@ def clock():
     return FakeClock()
 
 
-# --- taking it -----------------------------------------------------------------------------------
+# --- acquiring the Lease -------------------------------------------------------------------------
 
 
-def test_the_first_candidate_creates_the_lease_and_lets_old_calls_run_out(clock):
+def test_candidate_creates_missing_lease_and_waits_one_call_timeout_before_writing(clock):
     server = LeaseServer()
     a = Candidate(server, clock)
     assert a.step() == 2.0
@@ -74,7 +74,7 @@ def test_the_first_candidate_creates_the_lease_and_lets_old_calls_run_out(clock)
     assert a.may_write()
 
 
-def test_who_is_certainly_the_first_waits_for_nobody(clock):
+def test_candidate_known_to_be_first_leader_may_write_immediately(clock):
     a = Candidate(LeaseServer(), clock, is_first=True)
     a.step()
     assert a.may_write()
@@ -82,8 +82,8 @@ def test_who_is_certainly_the_first_waits_for_nobody(clock):
 
 @pytest.mark.parametrize("year", [1999, 2099])
 @pytest.mark.parametrize(("duration", "waits"), [(15, 15), (60, 60), (None, 15)])
-def test_a_record_that_does_not_change_is_taken_after_its_duration(clock, year, duration, waits):
-    """The times in it are not compared with the clock."""
+def test_candidate_acquires_unrenewed_lease_after_lease_duration(clock, year, duration, waits):
+    """The Lease's renewTime is not compared with the local clock, so its year does not matter."""
     stamp = f"{year}-01-01T00:00:00.000000Z"
     server = LeaseServer(
         holderIdentity="b", leaseDurationSeconds=duration, renewTime=stamp, leaseTransitions=6
@@ -97,7 +97,7 @@ def test_a_record_that_does_not_change_is_taken_after_its_duration(clock, year, 
     assert server.lease["spec"]["leaseTransitions"] == 7
 
 
-def test_a_record_that_changes_is_alive_and_a_label_is_no_sign_of_life(clock):
+def test_lease_expiry_is_postponed_by_renewal_but_not_by_label_change(clock):
     server = LeaseServer(holderIdentity="b", leaseDurationSeconds=15)
     a = Candidate(server, clock)
     for time in range(5):
@@ -112,7 +112,7 @@ def test_a_record_that_changes_is_alive_and_a_label_is_no_sign_of_life(clock):
 
 
 @pytest.mark.parametrize("deleted", [True, False])
-def test_a_lease_that_vanishes_is_no_sign_that_its_holder_stopped(clock, deleted):
+def test_candidate_waits_full_duration_when_held_lease_is_deleted_or_emptied(clock, deleted):
     server = LeaseServer(holderIdentity="b", leaseDurationSeconds=15)
     a = Candidate(server, clock, is_first=True)
     a.step()
@@ -136,14 +136,14 @@ def test_a_lease_that_vanishes_is_no_sign_that_its_holder_stopped(clock, deleted
         {"holderIdentity": "", "leaseDurationSeconds": 15},
     ],
 )
-def test_an_emptied_lease_is_taken_but_not_believed_to_be_released(clock, spec):
+def test_candidate_acquires_manually_emptied_lease_but_may_not_write_yet(clock, spec):
     a = Candidate(LeaseServer(**spec), clock)
     a.step()
     assert a.leads
     assert not a.may_write()
 
 
-def test_taking_with_an_unknown_outcome_is_seen_at_the_next_look(clock):
+def test_candidate_becomes_leader_on_next_step_after_lost_acquire_response(clock):
     server = LeaseServer(**RELEASED)
     a = Candidate(server, clock)
     a.faults.extend([passes, hangs(clock, done=True)])
@@ -154,7 +154,7 @@ def test_taking_with_an_unknown_outcome_is_seen_at_the_next_look(clock):
     assert not a.may_write(), "nobody knows any more who was there before"
 
 
-def test_a_restarted_pod_waits_for_the_lease_of_its_namesake(clock):
+def test_restarted_pod_does_not_inherit_lease_held_under_same_pod_name(clock):
     server = LeaseServer()
     old, new = (Candidate(server, clock, new_identity("pod-0")) for _ in range(2))
     assert old.name.startswith("pod-0_")
@@ -163,7 +163,7 @@ def test_a_restarted_pod_waits_for_the_lease_of_its_namesake(clock):
     assert not new.leads
 
 
-def test_a_candidate_asks_once_in_a_retry_period_with_jitter(clock):
+def test_candidate_reads_lease_once_per_retry_period_with_jitter(clock):
     server = LeaseServer()
     a, b = Candidate(server, clock, "a"), Candidate(server, clock, "b")
     a.step()
@@ -176,7 +176,7 @@ def test_a_candidate_asks_once_in_a_retry_period_with_jitter(clock):
     assert 4.2 < max(waits) < 4.4
 
 
-# --- keeping it ----------------------------------------------------------------------------------
+# --- renewing the Lease --------------------------------------------------------------------------
 
 
 @pytest.fixture
@@ -186,7 +186,7 @@ def server():
 
 @pytest.fixture
 def leader(server, clock):
-    """It found a release, so it may write at once."""
+    """Return a leader that acquired a released Lease and may therefore write immediately."""
     a = Candidate(server, clock)
     a.step()
     assert a.may_write()
@@ -195,7 +195,7 @@ def leader(server, clock):
     return a
 
 
-def test_renewing_is_one_put_that_changes_only_the_time(leader, server):
+def test_renewal_sends_one_put_that_changes_only_renew_time(leader, server):
     before = dict(server.lease["spec"])
     assert leader.step() == 2.0
     assert server.calls == [("a", "PUT")]
@@ -206,15 +206,15 @@ def test_renewing_is_one_put_that_changes_only_the_time(leader, server):
     ("age", "timeout", "may"),
     [(0.0, 14.0, True), (0.0, 14.1, False), (6.0, 8.0, True), (6.1, 8.0, False), (14.0, 0, True)],
 )
-def test_no_call_may_outlive_the_lease(leader, clock, age, timeout, may):
-    """The lease counts from before the renewal was sent, however late the answer comes."""
+def test_leader_may_not_start_write_that_could_outlive_lease(leader, clock, age, timeout, may):
+    """The Lease's duration counts from when the renewal was sent, not from the response."""
     leader.faults.append(lambda do, _timeout: (do(), clock.advance(age))[0])
     leader.step()
     if age < TIMES.renew:
         assert leader.may_write(timeout) is may
 
 
-def test_failed_renewals_are_tried_again_until_the_deadline(leader, server, clock):
+def test_leader_retries_failed_renewals_and_steps_down_at_renew_deadline(leader, server, clock):
     leader.broken = fails
     run(clock, leader, 7.9)
     assert len(server.calls) == 4
@@ -226,7 +226,7 @@ def test_failed_renewals_are_tried_again_until_the_deadline(leader, server, cloc
     assert not leader.may_write(0.0)
 
 
-def test_a_call_that_hangs_costs_no_more_than_the_deadline(leader, clock):
+def test_hanging_renewal_requests_time_out_by_renew_deadline(leader, clock):
     leader.timeouts.clear()
     leader.broken = hangs(clock)
     run(clock, leader, 20.0)
@@ -234,7 +234,7 @@ def test_a_call_that_hangs_costs_no_more_than_the_deadline(leader, clock):
     assert len(leader.lost) == 1
 
 
-def test_another_holder_is_a_loss(leader, server):
+def test_leader_steps_down_when_lease_names_another_holder(leader, server):
     server.edit(holderIdentity="b")
     leader.step()
     leader.step()
@@ -243,7 +243,7 @@ def test_another_holder_is_a_loss(leader, server):
 
 
 @pytest.mark.parametrize("edit", ["labelled", "emptied", "deleted"])
-def test_a_leader_puts_right_what_others_did_to_its_lease(leader, server, clock, edit):
+def test_leader_keeps_leading_after_lease_is_edited_emptied_or_deleted(leader, server, clock, edit):
     if edit == "deleted":
         server.lease = None
     else:
@@ -257,23 +257,23 @@ def test_a_leader_puts_right_what_others_did_to_its_lease(leader, server, clock,
 @pytest.mark.parametrize(
     "answer", [{"metadata": {}, "spec": {}}, {"metadata": {"resourceVersion": "1"}, "spec": {}}]
 )
-def test_an_answer_that_does_not_show_the_renewal_is_none(leader, clock, answer):
+def test_response_with_empty_lease_spec_does_not_count_as_renewal(leader, clock, answer):
     leader.faults.append(lambda _do, _timeout: answer)
     leader.step()
     assert leader.elector.term.renewed_at == clock.monotonic() - 2.0
 
 
-def test_liveness_fails_only_for_a_leader_whose_lease_is_over(leader, clock):
+def test_liveness_check_fails_only_after_lease_of_leader_expires(leader, clock):
     clock.advance(13.0)
     assert leader.elector.check() is None
     clock.advance(0.1)
     assert "has not been renewed" in str(leader.elector.check())
 
 
-# --- giving it back ------------------------------------------------------------------------------
+# --- releasing the Lease -------------------------------------------------------------------------
 
 
-def test_a_lease_that_is_given_back_is_taken_at_once(leader, server, clock):
+def test_released_lease_lets_next_candidate_write_immediately(leader, server, clock):
     seen = []
     leader.faults.append(after(lambda: seen.append(leader.may_write())))
     leader.elector.release()
@@ -291,7 +291,7 @@ def test_a_lease_that_is_given_back_is_taken_at_once(leader, server, clock):
     assert b.may_write()
 
 
-def test_a_lease_whose_taking_was_not_answered_is_given_back_too(server, clock):
+def test_release_clears_holder_even_if_acquire_response_was_lost(server, clock):
     a = Candidate(server, clock)
     a.faults.extend([passes, hangs(clock, done=True)])
     a.step()
@@ -299,7 +299,7 @@ def test_a_lease_whose_taking_was_not_answered_is_given_back_too(server, clock):
     assert server.lease["spec"]["holderIdentity"] == ""
 
 
-def test_a_lease_that_was_lost_or_is_another_ones_is_not_given_back(leader, server, clock):
+def test_release_does_nothing_when_lease_was_lost_or_has_another_holder(leader, server, clock):
     b = Candidate(server, clock, "b")
     b.step()
     b.elector.release()
@@ -311,7 +311,7 @@ def test_a_lease_that_was_lost_or_is_another_ones_is_not_given_back(leader, serv
     assert server.calls == [], "its work may not have ended"
 
 
-def test_a_release_that_fails_does_not_raise(leader, caplog):
+def test_failed_lease_release_is_logged_and_does_not_raise(leader, caplog):
     leader.broken = fails
     leader.elector.release()
     assert "was not released" in caplog.text

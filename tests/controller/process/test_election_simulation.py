@@ -1,9 +1,9 @@
-"""Several replicas, clocks that disagree, and all that can happen to them, in one thread.
+"""Simulates leader election among replicas with skewed clocks and random faults, in one thread.
 
-Invariants, for every history:
-1. No two replicas have a write under way at one moment: from the check to the end of its deadline.
-2. When the trouble is over, somebody works again.
-3. Nobody hears of a loss twice, and nobody leads after it.
+These invariants must hold for every sequence of faults:
+1. No two replicas write at the same time. A write lasts from the Lease check until its timeout.
+2. After the faults end, some replica writes again.
+3. A replica is notified only once that it lost the Lease, and does not lead afterwards.
 """
 
 import datetime
@@ -33,7 +33,7 @@ def _answer_lost(do, timeout):
 
 @dataclass
 class OtherClock:
-    """A clock that runs `rate` times as fast as `base`, from another start, with a wrong wall."""
+    """A clock that runs `rate` times as fast as `base`. `start` offsets both of its readings."""
 
     base: FakeClock
     rate: float
@@ -48,7 +48,7 @@ class OtherClock:
 
 @dataclass
 class Replica:
-    """A process: its elector, when it is next due, what it has under way."""
+    """A simulated operator process, with the times when its next step, faults and write are due."""
 
     candidate: Candidate
     rate: float
@@ -61,7 +61,7 @@ class Replica:
 
 @dataclass
 class Cluster:
-    """All replicas, on one true time."""
+    """All replicas, the Lease server, and the reference clock that drives the simulation."""
 
     rates: list[float]
     starts: list[float]
@@ -146,7 +146,8 @@ events = st.lists(
 
 @settings(max_examples=150)
 @given(
-    # Fastest to slowest 1.56: (lease + call) / usable lease is 1.64.
+    # The fastest clock runs at most 1.56 times as fast as the slowest. The election tolerates a
+    # ratio of (lease duration + call timeout) / usable lease duration, which is 1.64.
     rates=st.lists(st.floats(0.8, 1.25), min_size=REPLICAS, max_size=REPLICAS),
     starts=st.lists(st.floats(-500.0, 500.0), min_size=REPLICAS, max_size=REPLICAS),
     history=events,

@@ -1,4 +1,4 @@
-"""The servers of metrics and probes: what they answer, over TLS too, and to whom."""
+"""Tests for the HTTP server of the metrics and health probes, including TLS and token checks."""
 
 import logging
 import socket
@@ -41,7 +41,7 @@ def hello(_environ, start_response):
 
 
 def ask(application, query="", **environ):
-    """Status and body, without a socket."""
+    """Call a WSGI application directly, and return the status code and the body."""
     said = []
     environ = {"QUERY_STRING": query, "PATH_INFO": "/metrics", **environ}
     setup_testing_defaults(environ)
@@ -83,7 +83,7 @@ def broken():
     raise KeyError("secret text")
 
 
-def test_a_probe_names_what_is_missing_and_all_if_asked():
+def test_probe_lists_failed_checks_by_default_and_all_checks_when_verbose():
     well = probe({"loops": lambda: None, "lease": lambda: None})
     ill = probe({"election": lambda: None, "informers": lambda: "LldapUser is not listed yet"})
 
@@ -94,7 +94,7 @@ def test_a_probe_names_what_is_missing_and_all_if_asked():
     assert ask(ill, "a=b&verbose") == (503, f"[+] election\n{missing}")
 
 
-def test_a_check_that_is_broken_fails_and_quotes_nothing():
+def test_probe_returns_503_without_exception_text_when_check_raises():
     code, body = ask(probe({"loops": broken}))
     assert code == 503
     assert "KeyError" in body
@@ -104,7 +104,7 @@ def test_a_check_that_is_broken_fails_and_quotes_nothing():
 # --- the server --------------------------------------------------------------------------------
 
 
-def test_a_path_that_nobody_serves_and_one_that_fails(caplog):
+def test_server_returns_404_for_unknown_path_and_500_when_handler_raises(caplog):
     def fail(_environ, _start_response):
         raise ValueError("inner")
 
@@ -116,7 +116,7 @@ def test_a_path_that_nobody_serves_and_one_that_fails(caplog):
     assert "serving /fail failed" in caplog.text
 
 
-def test_an_answer_that_breaks_off_writes_nothing_between_the_lines_of_the_log(capsys):
+def test_server_returns_500_and_keeps_stderr_empty_when_handler_raises_mid_body(capsys):
     def breaks_off(_environ, start_response):
         start_response("200 OK", [])
         yield b"half"
@@ -128,11 +128,12 @@ def test_an_answer_that_breaks_off_writes_nothing_between_the_lines_of_the_log(c
 
 
 @pytest.mark.parametrize("ipv6", [True, False])
-def test_without_a_host_it_listens_on_every_interface(monkeypatch, ipv6):
+def test_server_listens_on_all_interfaces_when_host_is_empty(monkeypatch, ipv6):
     create, bound = socket.create_server, []
 
     def create_server(address, *, family, dualstack_ipv6=False):
-        if family == socket.AF_INET6 and not ipv6:  # the kernel knows it, the Pod has no address
+        # Simulate a kernel that supports IPv6 in a Pod that has no IPv6 address.
+        if family == socket.AF_INET6 and not ipv6:
             raise OSError("no IPv6 here")
         bound.append((address, family, dualstack_ipv6))
         return create(ANY_PORT)
@@ -155,7 +156,7 @@ def answer_to(server, request):
 
 
 @pytest.mark.parametrize("path", ["/metrics", "/healthz"])
-def test_head_is_get_without_the_body_in_http_1_1(path):
+def test_head_request_returns_content_length_without_body(path):
     registry = CollectorRegistry()
     Gauge("up", "Whether it is", registry=registry)
     with serving({"/metrics": make_wsgi_app(registry), "/healthz": probe({})}) as server:
@@ -168,7 +169,7 @@ def test_head_is_get_without_the_body_in_http_1_1(path):
 BEGUN = b"GET /hello HTTP/1.1\r\nx: "
 
 
-def test_the_head_of_a_request_has_a_limit():
+def test_server_returns_431_when_request_headers_exceed_limit():
     with serving({"/hello": hello}) as server:
         for size, status in ((MAX_HEAD_BYTES, b"200"), (MAX_HEAD_BYTES + 1, b"431")):
             assert answer_to(server, BEGUN.ljust(size - 4, b"a") + b"\r\n\r\n").split()[1] == status
@@ -176,11 +177,11 @@ def test_the_head_of_a_request_has_a_limit():
 
 @pytest.fixture
 def patient(monkeypatch):
-    """Silence alone ends no connection, as if each client sent a byte now and then."""
+    """Disable the socket's idle timeout, to simulate clients that keep sending single bytes."""
     monkeypatch.setattr("controller.process.httpserver._RequestHandler.timeout", None)
 
 
-def test_a_request_that_never_ends_is_cut_off(patient):
+def test_server_closes_connection_when_request_is_incomplete_at_deadline(patient):
     now = [0.0]
     with (
         serving({"/hello": hello}, monotonic=lambda: now[0]) as server,
@@ -191,7 +192,7 @@ def test_a_request_that_never_ends_is_cut_off(patient):
         assert slow.recv(1) == b""
 
 
-def test_the_oldest_of_too_many_slow_clients_make_room(patient):
+def test_server_closes_oldest_connections_when_connection_limit_is_exceeded(patient):
     with serving({"/hello": hello}, monotonic=lambda: 0.0) as server, ExitStack() as stack:
         slow = [stack.enter_context(sent(server, BEGUN)) for _ in range(2 * MAX_CONNECTIONS)]
         assert fetch(server)[0] == 200
@@ -215,7 +216,7 @@ def pair(tmp_path, authority):
     return certificate, key
 
 
-def test_a_replaced_certificate_is_used_for_the_next_connection(pair, authority):
+def test_server_uses_replaced_certificate_for_next_connection(pair, authority):
     second = Authority("the second")
     with serving({"/hello": hello}, CertificateFiles(*pair)) as server:
         assert fetch(server, trusted=authority.pem) == (200, "hello\n")
@@ -225,7 +226,7 @@ def test_a_replaced_certificate_is_used_for_the_next_connection(pair, authority)
             fetch(server, trusted=authority.pem)
 
 
-def test_a_pair_that_does_not_fit_leaves_the_last_good_one_in_use(
+def test_server_keeps_last_valid_certificate_when_key_is_mismatched_or_missing(
     pair, authority, tmp_path, caplog
 ):
     caplog.set_level(logging.WARNING)
@@ -238,7 +239,7 @@ def test_a_pair_that_does_not_fit_leaves_the_last_good_one_in_use(
         assert fetch(server, trusted=authority.pem)[0] == 200
 
 
-def test_who_speaks_no_tls_gets_nothing_and_holds_up_nobody(pair, authority):
+def test_tls_server_rejects_plain_http_and_is_not_blocked_by_silent_client(pair, authority):
     with serving({"/hello": hello}, CertificateFiles(*pair)) as server:
         silent = socket.create_connection(server.server_address, timeout=SECONDS)
         with socket.create_connection(server.server_address, timeout=SECONDS) as plain_http:
@@ -255,7 +256,7 @@ def test_who_speaks_no_tls_gets_nothing_and_holds_up_nobody(pair, authority):
 
 
 class Reviews:
-    """An API server that answers reviews as it is told, and keeps what it was asked."""
+    """A fake API server that records token and access reviews and returns prepared responses."""
 
     def __init__(self, *answers):
         self._answers = list(answers)
@@ -281,7 +282,7 @@ def read(reviews, authorization):
     return ask(guard, HTTP_AUTHORIZATION=authorization)[0]
 
 
-def test_a_token_of_who_may_get_the_path_passes():
+def test_token_guard_allows_request_after_token_review_and_access_review_succeed():
     reviews = Reviews(KNOWN, {"allowed": True})
 
     assert read(reviews, f"Bearer {TOKEN}") == 200
@@ -301,7 +302,7 @@ def test_a_token_of_who_may_get_the_path_passes():
 
 
 @pytest.mark.parametrize("authorization", ["", "Bearer", "Bearer  ", "Basic YTpi", TOKEN])
-def test_without_a_token_nobody_is_asked(authorization):
+def test_token_guard_returns_401_without_api_request_when_bearer_token_is_missing(authorization):
     reviews = Reviews()
     assert read(reviews, authorization) == 401
     assert reviews.asked == []
@@ -319,7 +320,9 @@ def test_without_a_token_nobody_is_asked(authorization):
         ([KNOWN, 500], 503),
     ],
 )
-def test_whoever_is_not_known_or_not_allowed_is_refused(answers, status, caplog):
+def test_token_guard_rejects_request_when_token_review_or_access_review_fails(
+    answers, status, caplog
+):
     assert read(Reviews(*answers), f"bearer {TOKEN}") == status
     assert ("token could not be checked" in caplog.text) == (status == 503)
     assert TOKEN not in caplog.text

@@ -1,4 +1,4 @@
-"""Threads around steps, the clock that they are given, and who waits for the end of the process."""
+"""Tests for `Loop`, a thread that calls a step function repeatedly, and for `SystemClock`."""
 
 import logging
 import threading
@@ -27,7 +27,7 @@ def finish(loop):
 
 
 class Steps:
-    """Counts its steps and waits as it is told, at last for ever."""
+    """A running Loop whose step records the time and returns each of `waits`, then FOREVER."""
 
     def __init__(self, *waits, **options):
         self.clock = FakeClock()
@@ -45,7 +45,7 @@ class Steps:
         return self.at
 
 
-def test_a_step_follows_when_it_said_so():
+def test_loop_runs_next_step_after_delay_returned_by_previous_step():
     steps = Steps(0.0, 10.0)
     assert steps.rest() == [0.0, 0.0]
     steps.clock.advance(9.0)
@@ -58,7 +58,7 @@ def test_a_step_follows_when_it_said_so():
     finish(steps.loop)
 
 
-def test_who_makes_work_wakes_the_loop_also_in_the_middle_of_a_step():
+def test_wake_triggers_another_step_whether_loop_is_idle_or_busy():
     steps = Steps()
     steps.rest()
     steps.loop.wake()
@@ -79,7 +79,7 @@ def test_who_makes_work_wakes_the_loop_also_in_the_middle_of_a_step():
     finish(loop)
 
 
-def test_stop_ends_what_a_step_waits_for_and_what_it_does_not_is_told():
+def test_join_times_out_on_blocked_step_unless_on_stop_unblocks_it():
     closed, inside = threading.Event(), threading.Event()
 
     def step():
@@ -101,7 +101,7 @@ def test_stop_ends_what_a_step_waits_for_and_what_it_does_not_is_told():
     assert loop.error is None
 
 
-def test_no_step_begins_after_stop():
+def test_loop_runs_no_step_when_stopped_before_start():
     steps = []
     loop = Loop("steps", lambda: steps.append(1) or 0.0, clock=SystemClock())
     assert loop.join(0.0)
@@ -111,7 +111,7 @@ def test_no_step_begins_after_stop():
     assert steps == []
 
 
-def test_an_error_on_stop_is_logged_and_stops_all_the_same(caplog):
+def test_loop_logs_error_and_still_stops_when_on_stop_raises(caplog):
     def fail():
         raise OSError("cannot be closed")
 
@@ -122,7 +122,7 @@ def test_an_error_on_stop_is_logged_and_stops_all_the_same(caplog):
 
 
 @pytest.mark.parametrize("error", [ValueError("broken"), SystemExit(3)])
-def test_a_thread_never_dies_silently(error, caplog):
+def test_loop_logs_and_stores_exception_raised_by_step(error, caplog):
     def step():
         raise error
 
@@ -142,13 +142,13 @@ def test_a_thread_never_dies_silently(error, caplog):
 
 
 @pytest.mark.skipif(not hasattr(time, "CLOCK_BOOTTIME"), reason="only Linux tells")
-def test_the_monotonic_clock_counts_time_in_suspend():
+def test_monotonic_clock_includes_time_in_system_suspend():
     difference = SystemClock().monotonic() - time.clock_gettime(time.CLOCK_BOOTTIME)
     assert abs(difference) < 5.0
 
 
 @pytest.mark.parametrize("timeout", [None, 1e300, -1.0])
-def test_a_wait_ends_when_it_is_notified_or_over(timeout):
+def test_clock_wait_accepts_none_huge_and_negative_timeouts(timeout):
     condition = threading.Condition()
 
     def notify():

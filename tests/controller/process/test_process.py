@@ -1,4 +1,4 @@
-"""The operator as a process, over TLS, with servers that come late, go away and hang."""
+"""Tests that run the operator as a process, over TLS, against servers that are down or hang."""
 
 import signal
 import ssl
@@ -28,10 +28,11 @@ MANAGED = {
 
 
 class Servers:
-    """Both servers, each behind a proxy that speaks TLS, and an operator that can be started."""
+    """A simulated API server and lldap behind TLS proxies, and an operator not yet started."""
 
     def __init__(self, stack, folder):
-        authority = Authority("ours")  # with neither a key identifier nor keyUsage
+        # This CA certificate has neither a key identifier nor a keyUsage extension.
+        authority = Authority("ours")
         (folder / "ca.crt").write_bytes(authority.pem)
         authority.issue(folder / "tls.crt", folder / "tls.key")
         tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
@@ -62,7 +63,7 @@ class Servers:
         wait_until(lambda: text in self.operator.text(), f"the log says {text}")
 
     def ends(self, number=signal.SIGTERM):
-        """The exit code is 0 within 5 seconds; who has the Lease then."""
+        """Send a signal, assert exit code 0 within 5 seconds, and return the Lease's holder."""
         began = time.monotonic()
         self.operator.send_signal(number)
         assert self.operator.wait() == 0, self.operator.text()[-3000:]
@@ -76,7 +77,7 @@ def servers(tmp_path):
         yield Servers(stack, tmp_path)
 
 
-def test_it_comes_through_trouble_without_a_restart_and_shows_no_password(servers):
+def test_operator_recovers_from_outages_without_restarting_or_leaking_passwords(servers):
     sandbox, operator = servers.sandbox, servers.operator
     servers.api_way.turn(Way.CUT)
     servers.lldap_way.turn(Way.CUT)
@@ -105,7 +106,7 @@ def test_it_comes_through_trouble_without_a_restart_and_shows_no_password(server
     assert leaked == []
 
 
-def test_the_work_in_hand_is_finished_before_the_lease_is_given_back(servers):
+def test_shutdown_finishes_running_reconcile_and_releases_lease(servers):
     reached = threading.Event()
 
     def slow(call, forward):
@@ -124,8 +125,8 @@ def test_the_work_in_hand_is_finished_before_the_lease_is_given_back(servers):
 
 
 @pytest.mark.parametrize("what", ["createUser", "/auth/simple/login", "PATCH", "start"])
-def test_it_ends_in_time_whatever_does_not_answer(servers, what):
-    """A write may still be carried out: then the Lease is left to run out."""
+def test_operator_exits_within_five_seconds_of_sigterm_when_request_hangs(servers, what):
+    """If a write hangs, the server may still perform it, so the Lease is not released."""
     reached, over = threading.Event(), threading.Event()
 
     def hangs(call, forward):

@@ -1,4 +1,4 @@
-"""Threads share a call, but none that began before they asked."""
+"""Tests that threads share a `SharedCall`, but never get a result from before they called it."""
 
 import threading
 from concurrent.futures import Future, ThreadPoolExecutor
@@ -9,7 +9,7 @@ from controller.process import sharedcall
 
 
 @pytest.mark.parametrize("second", ["new", OSError("down")])
-def test_all_that_ask_during_a_call_share_the_next_one(monkeypatch, second):
+def test_callers_arriving_during_running_call_share_result_of_next_call(monkeypatch, second):
     arrived, go_on, answers = threading.Semaphore(0), threading.Event(), ["old", second]
 
     class Awaited(Future):
@@ -30,7 +30,8 @@ def test_all_that_ask_during_a_call_share_the_next_one(monkeypatch, second):
         first = pool.submit(shared)
         assert arrived.acquire(timeout=10)
         later = [pool.submit(shared) for _ in range(5)]
-        assert all(arrived.acquire(timeout=10) for _ in range(4))  # the fifth makes the call
+        # Four of the five threads wait for the shared result. The fifth makes the next call.
+        assert all(arrived.acquire(timeout=10) for _ in range(4))
         go_on.set()
     assert first.result() == "old"
     assert [each.exception() or each.result() for each in later] == [second] * 5

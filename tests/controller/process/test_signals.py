@@ -1,4 +1,4 @@
-"""Signals before a command has begun, and while it works."""
+"""Tests for SIGTERM and SIGINT while the program is being imported and while a command runs."""
 
 import signal
 import socket
@@ -26,7 +26,7 @@ sys.exit(main())
 
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT])
 @pytest.mark.parametrize(("command", "code"), [("run", 0), ("export", 128)])
-def test_a_signal_that_comes_while_the_program_is_read_ends_it(number, command, code):
+def test_signal_during_module_import_exits_process_without_traceback(number, command, code):
     with subprocess.Popen(
         [sys.executable, "-c", BLOCKED, command],
         stdout=subprocess.PIPE,
@@ -40,7 +40,7 @@ def test_a_signal_that_comes_while_the_program_is_read_ends_it(number, command, 
     assert said == ""
 
 
-def test_ctrl_c_ends_a_command_without_a_traceback():
+def test_ctrl_c_exits_export_with_code_130_and_no_traceback():
     with socket.create_server(("127.0.0.1", 0)) as silent:
         silent.settimeout(20)
         environ = {

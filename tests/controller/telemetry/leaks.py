@@ -1,4 +1,4 @@
-"""Finds a secret in a text, however it is encoded."""
+"""Provides the encoded forms of a secret, so that tests can search output for leaks."""
 
 import base64
 from urllib.parse import quote
@@ -7,7 +7,7 @@ import orjson
 
 
 def forms_of(secret):
-    """The shapes in which a secret could turn up in a text."""
+    """Return the secret in plain, escaped, base64, URL-encoded and hexadecimal form."""
     raw = secret.encode()
     return {
         secret,

@@ -1,4 +1,4 @@
-"""Passwords are in no log, event, condition, metric or exception, whatever goes wrong."""
+"""Tests that failures leak no password into logs, events, statuses, metrics or API requests."""
 
 import logging
 
@@ -33,7 +33,7 @@ OPERATIONS = (
 
 
 class Log(logging.Handler):
-    """Every record of the operator as both formats would write it, with nothing redacted."""
+    """A log handler that collects every record in both JSON and text format."""
 
     def __init__(self):
         super().__init__(logging.DEBUG)
@@ -65,7 +65,7 @@ def secrets():
 
 
 def told(bed, log):
-    """All that the operator has said to anybody but the two servers' own password endpoints."""
+    """Return the operator's log, events, statuses, metrics and API requests, each as text."""
     objects = [bed.admin.get(f"/apis/{API_VERSION}/{kind.plural}") for kind in KINDS]
     statuses = [obj.get("status") for found in objects for obj in found["items"]]
     return {
@@ -98,7 +98,7 @@ def make_user(bed, value=None):
 
 
 def echo(status, content_type="text/plain"):
-    """A server that repeats what it was sent, as a debugging proxy does."""
+    """Return a hook that echoes the request and the passwords, as a debugging proxy might."""
 
     def hook(call, _forward):
         said = f"cannot serve {call.data.decode(errors='replace')} {CANARY} {ADMIN_PASSWORD}"
@@ -124,7 +124,7 @@ FAULTS = {
 
 
 @pytest.mark.parametrize("fault", FAULTS)
-def test_no_fault_of_lldap_brings_a_password_out(fault, log):
+def test_passwords_do_not_leak_when_lldap_fails_or_echoes_requests(fault, log):
     bed = Bed()
     bed.lldap.hooks += [on(operation, FAULTS[fault], times=4) for operation in OPERATIONS]
     make_user(bed)
@@ -145,7 +145,7 @@ def test_no_fault_of_lldap_brings_a_password_out(fault, log):
         (CANARY.encode() + b"\n", "Verified"),
     ],
 )
-def test_no_odd_password_comes_out(value, reason, log):
+def test_oversized_non_utf8_or_newline_terminated_password_does_not_leak(value, reason, log):
     bed = Bed()
     make_user(bed, value)
     bed.run(3)
@@ -178,7 +178,7 @@ SECRET_ANSWERS = {
 
 
 @pytest.mark.parametrize("answer", SECRET_ANSWERS)
-def test_no_answer_with_the_secret_in_it_comes_out(answer, log):
+def test_password_does_not_leak_from_malformed_or_error_response_to_secret_read(answer, log):
     bed = Bed()
     make_user(bed)
 
@@ -194,7 +194,7 @@ def test_no_answer_with_the_secret_in_it_comes_out(answer, log):
     assert bed.ready("LldapUser", "alice")[0] == "True"
 
 
-def test_an_error_of_the_operator_itself_quotes_nothing(log, monkeypatch):
+def test_password_does_not_leak_when_operator_raises_internal_error(log, monkeypatch):
     def broken(_self, _user, password, *_, **__):
         return password + None
 
@@ -208,7 +208,7 @@ def test_an_error_of_the_operator_itself_quotes_nothing(log, monkeypatch):
     assert_clean(bed, log)
 
 
-def test_a_kubectl_annotation_with_the_values_is_not_kept(log):
+def test_password_in_last_applied_annotation_of_secret_is_not_cached(log):
     bed = Bed()
     make_user(bed)
     bed.admin.patch(

@@ -1,4 +1,4 @@
-"""What the log holds, in both formats, whatever is logged."""
+"""Tests for the JSON and text log formats, and for the redaction of passwords."""
 
 import base64
 import gc
@@ -32,7 +32,7 @@ logger = logging.getLogger("controller.test")
 
 @pytest.fixture(autouse=True)
 def _untouched(monkeypatch):
-    """Logging and its hooks as they were, afterwards."""
+    """Restore the logging configuration, exception hooks and redactor after each test."""
     root = logging.getLogger()
     monkeypatch.setattr(sys, "excepthook", sys.excepthook)
     monkeypatch.setattr(sys, "unraisablehook", sys.unraisablehook)
@@ -50,7 +50,7 @@ def _untouched(monkeypatch):
 
 
 def written(line_format, level=LogLevel.INFO):
-    """All that is logged from now on."""
+    """Configure logging to write to a new in-memory stream, and return the stream."""
     stream = io.StringIO()
     configure(stream, level, line_format)
     return stream
@@ -64,7 +64,7 @@ def fail(error):
     raise error
 
 
-def test_a_json_line_has_time_level_message_logger_and_fields():
+def test_json_log_line_has_time_level_message_logger_and_object_fields():
     stream = written(LogFormat.JSON)
     logger.info("%s is Ready", "jörg \ud800", extra=about(ALICE, "Verified"))
 
@@ -81,7 +81,7 @@ def test_a_json_line_has_time_level_message_logger_and_fields():
     }
 
 
-def test_a_text_line_has_the_fields_behind_the_message():
+def test_text_log_line_has_object_fields_after_message():
     stream = written(LogFormat.TEXT)
     logger.warning("no Secret", extra=about(ALICE, "SecretNotFound"))
     assert stream.getvalue().endswith(
@@ -90,7 +90,7 @@ def test_a_text_line_has_the_fields_behind_the_message():
 
 
 @pytest.mark.parametrize("line_format", LogFormat)
-def test_an_error_brings_its_traceback(line_format):
+def test_logged_exception_includes_traceback_in_both_formats(line_format):
     stream = written(line_format)
     try:
         fail(ValueError("two\nlines\u2028three"))
@@ -106,14 +106,14 @@ def test_an_error_brings_its_traceback(line_format):
 
 
 @pytest.mark.parametrize("line_format", LogFormat)
-def test_a_name_cannot_steer_the_terminal_or_forge_a_line(line_format):
+def test_log_escapes_control_characters_and_newlines_in_arguments(line_format):
     stream = written(line_format)
     logger.error("user %s", "a\x1b[2J\n2030-01-01 INFO all is well\r\x9b\u2028\x7f\u202e")
     assert stream.getvalue()[:-1].isprintable()
     assert "1b[2J\\n2030" in stream.getvalue()
 
 
-def test_what_cannot_be_formatted_or_written_prints_its_arguments_nowhere(capsys):
+def test_log_arguments_are_not_printed_when_formatting_or_writing_fails(capsys):
     stream = written(LogFormat.JSON)
     logger.info("%d", SECRET)
     assert objects(stream)[0]["message"] == "%d (its arguments do not fit)"
@@ -122,7 +122,7 @@ def test_what_cannot_be_formatted_or_written_prints_its_arguments_nowhere(capsys
     assert capsys.readouterr().err == ""
 
 
-def test_other_libraries_are_heard_from_warning_on():
+def test_third_party_loggers_stay_at_warning_when_log_level_is_debug():
     stream = written(LogFormat.JSON, LogLevel.DEBUG)
     logging.getLogger("urllib3.connectionpool").debug("GET /secret/path")
     logging.getLogger("urllib3").warning("pool is full")
@@ -130,7 +130,7 @@ def test_other_libraries_are_heard_from_warning_on():
     assert [line["message"] for line in objects(stream)] == ["pool is full", "logged in"]
 
 
-def test_what_nobody_catches_is_logged():
+def test_uncaught_exceptions_in_threads_and_destructors_are_logged():
     class Broken:
         def __del__(self):
             fail(ValueError("c"))
@@ -151,7 +151,7 @@ def test_what_nobody_catches_is_logged():
 
 
 @pytest.mark.parametrize("line_format", LogFormat)
-def test_the_admin_password_is_redacted_however_it_is_quoted(line_format):
+def test_admin_password_is_redacted_in_plain_escaped_and_encoded_forms(line_format):
     password = f'{SECRET} "ä/\\'
     environ = {"LLDAP_URL": "http://lldap", "LLDAP_ADMIN_PASSWORD": password, "POD_NAMESPACE": "a"}
     detected = {"leader_elect": "false", "log_format": "json", "pod_name": "p"}
@@ -165,7 +165,7 @@ def test_the_admin_password_is_redacted_however_it_is_quoted(line_format):
     assert SECRET not in stream.getvalue()
 
 
-def test_the_last_three_values_of_a_rotated_secret_are_redacted():
+def test_redactor_remembers_only_last_three_values_of_rotated_secret():
     redactor = Redactor()
     for value in ("first", "second", "third", "fourth", "fir"):
         redactor.register("password", value)
@@ -173,7 +173,7 @@ def test_the_last_three_values_of_a_rotated_secret_are_redacted():
 
 
 @pytest.mark.parametrize("password", [SECRET, "team-a/alice"])
-def test_a_users_password_leaves_a_traceback_and_erases_no_name(monkeypatch, password):
+def test_user_password_is_redacted_from_traceback_without_hiding_object_name(monkeypatch, password):
     monkeypatch.setattr(Passwords, "set_password", lambda *given, **_: fail(KeyError(given[2])))
     monkeypatch.setattr("tests.support.bed.Passwords", RedactedPasswords)
     stream, bed = written(LogFormat.JSON), Bed()

@@ -1,4 +1,4 @@
-"""What a scrape gets: names, types and labels that were released, and the counts behind them."""
+"""Tests for the names, types, labels and values of the Prometheus metrics."""
 
 import re
 from dataclasses import replace
@@ -20,7 +20,7 @@ PAGE = ROOT / "docs" / "reference" / "metrics.md"
 
 
 def documented():
-    """Type and labels of each metric, as the page has them."""
+    """Return the type and labels of each metric in docs/reference/metrics.md, by metric name."""
     rows = re.findall(r"^\| `(\w+)`<br>(\w+)(?: by ([^|]+))? \|", PAGE.read_text(), re.MULTILINE)
     return {name: (kind, set(filter(None, labels.split(", ")))) for name, kind, labels in rows}
 
@@ -38,7 +38,7 @@ EMPTY = QueueStats(depth={}, adds=0, retries=0, unfinished_seconds=0.0, longest_
 
 
 def feed(metrics):
-    """Something happens everywhere once."""
+    """Record sample observations, so that the metrics without initial series are exported too."""
     observer = metrics.workqueue.register("LldapUser", lambda: replace(EMPTY, depth={0: 1, 10: 2}))
     observer.queue_duration(0.2)
     observer.work_duration(0.3)
@@ -57,7 +57,7 @@ def feed(metrics):
     metrics.left_in_lldap.labels("LldapUser", "ProtectedAccount").inc()
 
 
-def test_every_exported_series_has_its_name_type_and_labels(metrics):
+def test_exported_metrics_match_documented_names_types_and_labels(metrics):
     feed(metrics)
     found = {}
     for family in text_string_to_metric_families(openmetrics(metrics.registry).decode()):
@@ -70,13 +70,14 @@ def test_every_exported_series_has_its_name_type_and_labels(metrics):
     assert {name: found[name] for name in found.keys() - process} == documented()
 
 
-@needs_linux  # for /proc
-def test_the_memory_of_the_process_is_exported(metrics):
+# The process metrics are read from /proc.
+@needs_linux
+def test_process_resident_memory_metric_is_exported(metrics):
     assert metrics.registry.get_sample_value("process_resident_memory_bytes") > 0
 
 
-def test_series_are_there_before_the_first_event(metrics):
-    """An increase from nothing is not seen by Prometheus."""
+def test_series_are_exported_as_zero_before_first_observation(metrics):
+    """Prometheus misses the first increase of a series that did not exist before."""
     metrics.election.leading("x", leader=False)
     metrics.workqueue.register("LldapUser", lambda: EMPTY)
     zeros = {
@@ -101,7 +102,7 @@ def test_series_are_there_before_the_first_event(metrics):
     } <= zeros
 
 
-def test_a_queue_is_asked_when_it_is_scraped(metrics):
+def test_workqueue_metrics_read_current_queue_stats_on_each_scrape(metrics):
     now = QueueStats({10: 3}, adds=5, retries=2, unfinished_seconds=1.5, longest_running_seconds=1)
     metrics.workqueue.register("LldapUser", lambda: now)
     labels = {"name": "LldapUser", "controller": "LldapUser"}
@@ -126,7 +127,7 @@ def test_a_queue_is_asked_when_it_is_scraped(metrics):
         (Result(terminal=True), "error", (1, 1)),
     ],
 )
-def test_a_reconcile_is_counted_by_its_result(metrics, result, label, errors):
+def test_reconcile_counter_is_labelled_by_reconcile_result(metrics, result, label, errors):
     active = []
 
     def reconcile(key):
@@ -148,7 +149,7 @@ def test_a_reconcile_is_counted_by_its_result(metrics, result, label, errors):
     assert count("active_workers") == 0
 
 
-def test_an_error_that_nobody_foresaw_counts_as_a_panic_and_goes_on(metrics):
+def test_unexpected_reconcile_exception_counts_as_panic_and_is_reraised(metrics):
     def reconcile(_key):
         raise ZeroDivisionError
 
@@ -161,7 +162,7 @@ def test_an_error_that_nobody_foresaw_counts_as_a_panic_and_goes_on(metrics):
     assert value(metrics, "controller_runtime_active_workers", controller="LldapGroup") == 0
 
 
-def test_objects_are_counted_by_kind_and_ready(metrics):
+def test_objects_gauge_counts_by_kind_and_ready_status(metrics):
     metrics.objects.count = lambda: {
         ("LldapUser", "True", "Verified"): 7,
         ("LldapUser", "False", "Conflict"): 2,

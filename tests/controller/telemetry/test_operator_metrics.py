@@ -1,4 +1,4 @@
-"""What the operator tells the metrics about its objects and lldap."""
+"""Tests for the counts behind the metrics: objects by state, and entries whose owner is gone."""
 
 import pytest
 
@@ -6,12 +6,12 @@ from tests.support.bed import Bed
 
 
 def lose(bed, kind, name):
-    """Delete an object so that its operator never gets to clean up."""
+    """Remove an object's finalizers and delete it, so that the operator cannot clean up lldap."""
     bed.merge(kind, name, {"metadata": {"finalizers": None}})
     bed.delete(kind, name)
 
 
-def test_the_marks_of_lost_objects_are_counted_and_nothing_is_deleted():
+def test_count_dead_owners_counts_entries_of_force_deleted_objects():
     bed = Bed()
     bed.user("alice")
     bed.group("team")
@@ -28,7 +28,7 @@ def test_the_marks_of_lost_objects_are_counted_and_nothing_is_deleted():
     assert bed.operator.ownership.count_dead_owners() == 1
 
 
-def test_what_was_retained_leaves_no_dead_mark():
+def test_count_dead_owners_ignores_entries_deleted_with_retain_policy():
     bed = Bed()
     bed.user("alice", deletionPolicy="Retain")
     bed.group("team", deletionPolicy="Retain")
@@ -52,13 +52,16 @@ def test_what_was_retained_leaves_no_dead_mark():
         ("something else", 0),
     ],
 )
-def test_only_marks_of_this_operator_or_of_clusters_that_are_gone_can_be_dead(owner_attr, expected):
+def test_count_dead_owners_counts_only_entries_of_this_operator_or_dead_clusters(
+    owner_attr, expected
+):
     bed = Bed(
         namespaces=frozenset({"team-a", "lldap-system"}), dead_clusters=frozenset({"cluster-9"})
     )
     bed.run(1)
     assert bed.operator.ownership.count_dead_owners() == 0
-    bed.group("any")  # so that the attribute of the mark is there
+    # Reconciling an object makes sure that the owner attribute exists in lldap's schema.
+    bed.group("any")
     bed.run(1)
     with bed.lldap.database() as store:
         store.create_user("bob", "bob@example.org", "Bob", {"kubernetes-owner": [owner_attr]})
