@@ -41,8 +41,8 @@ def note_variables(made: Sequence[Manifest], report: Report) -> None:
     """
     if texts := [f"{e.kind} {e.name}" for e in made if any(find_variables(e.body, ""))]:
         report.note(
-            "lldap has a text of the form ${NAME} for these, which Flux would replace with the "
-            f"variable's value: {list_names(texts)}. Correct the text before you commit it"
+            "these manifests contain text from lldap of the form ${NAME}, which Flux would replace "
+            f"with the variable's value: {list_names(texts)}. Correct the text before you commit it"
         )
 
 

@@ -99,8 +99,8 @@ def read_content(
     fitting = ExportFilter(directory, live_objects, place, report, existing, undeclared=undeclared)
     if not (undeclared and selection.access_only) or own in map(user_key, selection.names):
         report.note(
-            f"{user_label(own)} is the account that logged in: taken for the operator's own, which "
-            "no object manages, and left out"
+            f"{user_label(own)} is the account that logged in, so it is assumed to be the "
+            "operator's own account and gets no manifest"
         )
     directory = replace(directory, users=[each for each in directory.users if each.id != own])
     inclusions = Inclusions(directory)

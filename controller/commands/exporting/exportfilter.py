@@ -75,8 +75,8 @@ class ExportFilter:
         self._note_undeclared_members(selected)
         if elsewhere:
             self._report.note(
-                f"left out, because they have an object already: {elsewhere}. If a file is lost, "
-                "export --access-only with --user or --group writes it again"
+                f"accounts and groups left out, because they have an object already: {elsewhere}. "
+                "If a file is lost, export --access-only with --user or --group writes it again"
             )
         for entry in found:
             candidate = self._live_objects.find_by_lldap_name(kind_of(entry), name_of(entry))

@@ -33,7 +33,7 @@ def edit_document(document: Document, wanted: object) -> str:
         text = _Editor(document).edit(wanted)
         if next(read_documents(text)).value == wanted:
             return text
-    raise NotEditableError("as with anchors")
+    raise NotEditableError("probably because it uses YAML anchors")
 
 
 class _Editor:

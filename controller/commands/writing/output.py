@@ -82,7 +82,7 @@ class Folder:
         except OSError as error:
             raise OutputError(f"{self._path}: {error.strerror}") from None
         if not os.access(self._path, os.W_OK | os.X_OK):
-            raise OutputError(f"{self._path}: no file can be made there")
+            raise OutputError(f"{self._path}: no permission to create files in this folder")
 
     def write(self, manifests: Sequence[Manifest], content: Content) -> None:
         """Create files for new manifests, update the existing files, and print a summary.
@@ -256,7 +256,7 @@ class Folder:
             return written.body
         merged, misfits = merger.merge(written.body, manifest)
         for path in misfits:
-            why = f"{path} differs whatever its variable stands for: change the field by hand"
+            why = f"{path} has a variable that cannot produce the new value: change it by hand"
             self._report.left_out(what, why)
         return merged
 
