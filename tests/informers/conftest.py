@@ -1,4 +1,4 @@
-"""Fixtures of the tests that need a server with a script."""
+"""Fixtures that provide a scripted HTTP server, with and without TLS."""
 
 import pytest
 

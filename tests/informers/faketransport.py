@@ -1,4 +1,4 @@
-"""A transport that gives the answer it was made with, and streams of given pieces."""
+"""A fake transport and a fake byte stream, for testing RestClient without sockets."""
 
 import datetime
 
@@ -17,7 +17,7 @@ NOW = datetime.datetime(2030, 1, 1, 12, tzinfo=datetime.UTC)
 
 
 class Bytes:
-    """A stream of the pieces given, then its end."""
+    """A fake stream that returns `pieces` in order, and then ends or raises `error`."""
 
     def __init__(self, pieces, error=None):
         self.status = 200
@@ -42,7 +42,7 @@ def line(kind, obj):
 
 
 class FakeTransport:
-    """Gives the answer it was made with and keeps the request."""
+    """A transport that returns a fixed response and stores the last request in `asked`."""
 
     def __init__(self, status=200, body=b"{}", **headers):
         named = {name.replace("_", "-"): value for name, value in headers.items()}

@@ -1,4 +1,4 @@
-"""A server on loopback that does to each connection what a test says, and a transport to it."""
+"""A loopback HTTP server whose raw responses are scripted by the test, and a client for it."""
 
 import contextlib
 import datetime
@@ -21,7 +21,7 @@ PATIENCE = 10.0
 """Seconds after which a test's server gives up, so that no thread is left behind."""
 
 SHORT = 0.3
-"""The deadline of calls that are meant to exceed it."""
+"""The timeout, in seconds, for requests that are expected to time out."""
 
 LONG = 5.0
 
@@ -32,7 +32,7 @@ class Peer(Connection):
     """The server's side of one connection."""
 
     def receive(self):
-        """Read one request: its first line, headers and body; None when the client is gone."""
+        """Return the next request's first line, headers and body, or None if the client left."""
         head, _, body = self.request().partition(b"\r\n\r\n")
         if not head:
             return None
@@ -55,12 +55,12 @@ class Peer(Connection):
         self.send(b"%x\r\n%b\r\n" % (len(data), data))
 
     def hang(self):
-        """Do nothing until the test is over."""
+        """Block until the server stops, or for at most PATIENCE seconds."""
         self.stop.wait(PATIENCE)
 
 
 class RawServer(LoopbackServer):
-    """Runs `script` in a thread for each connection; `with` starts and ends it."""
+    """A server that calls `script` in a thread for each connection. Use it in a `with` block."""
 
     def __init__(self, script, tls=None):
         super().__init__(self._run, tls=tls)
@@ -84,7 +84,7 @@ class RawServer(LoopbackServer):
 
 
 def serve(answer):
-    """A script that answers every request of a connection."""
+    """Return a server script that calls `answer` for every request on a connection."""
 
     def run(peer):
         while peer.receive():
@@ -94,9 +94,9 @@ def serve(answer):
 
 
 class Certificate:
-    """A self-signed certificate of 127.0.0.1 without key identifiers, as many clusters have them.
+    """A self-signed certificate for `address` that expires in `days` days.
 
-    `days`: until it is out of date.
+    Like the certificates of many clusters, it has no key identifier extensions.
     """
 
     def __init__(self, folder, days=1, address="127.0.0.1"):
@@ -129,7 +129,7 @@ class Certificate:
         )
 
     def context(self):
-        """Of a server that has it."""
+        """Return an SSL context for a server that presents this certificate."""
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(self.path, self.key)
         return context
@@ -137,7 +137,7 @@ class Certificate:
 
 @contextlib.contextmanager
 def transport_to(url, *, token="", ca=None, proxy="", proxy_headers=None, max_bytes=1 << 20):
-    """A transport on a new ApiClient, closed at the end."""
+    """Yield a transport to `url` that uses a new ApiClient, and close it afterwards."""
     configuration = client.Configuration(host=url, no_proxy="")
     configuration.ssl_ca_cert = str(ca) if ca else None
     configuration.proxy = proxy or None
@@ -155,7 +155,10 @@ def transport_to(url, *, token="", ca=None, proxy="", proxy_headers=None, max_by
 
 
 class Site:
-    """A server with a script and a transport to it, over TLS if it has a certificate."""
+    """A context manager that starts a scripted server and returns a transport to that server.
+
+    The server uses TLS if a certificate is given.
+    """
 
     def __init__(self, script, certificate=None):
         self.server = RawServer(script, certificate and certificate.context())
@@ -172,7 +175,7 @@ class Site:
 
 
 def failed(call):
-    """The ApiFailure that `call` raises, and after how many seconds."""
+    """Return the ApiFailure that `call` raises, and how many seconds the call took."""
     started = time.monotonic()
     with pytest.raises(ApiFailure) as caught:
         call()

@@ -1,4 +1,4 @@
-"""A source that plays a script, a handler that keeps a record, and how both are stepped."""
+"""Helpers for informer tests: a scripted ListWatch, a recording handler and a test driver."""
 
 import math
 import random
@@ -60,9 +60,11 @@ def error_event(code, reason, **rest):
 
 
 class ScriptedStream:
-    """Plays its steps: an event or None is given, an error raised, a number of seconds passes.
+    """A fake watch stream that plays a list of steps.
 
-    After the last it has nothing for ever.
+    `next` returns a step that is an event or None, and raises a step that is an error. A number
+    advances the clock by that many seconds. After the last step, `next` returns None until the
+    stream is closed.
     """
 
     def __init__(self, steps, clock):
@@ -87,9 +89,10 @@ class ScriptedStream:
 
 
 class ScriptedListWatch:
-    """Answers lists and watches in the order given, and keeps what it was asked and when.
+    """A fake ListWatch that returns prepared responses in order and records each call's time.
 
-    `current` is what it says when it is asked for its version alone.
+    The reflector reads the server's resourceVersion with a list of limit 1. Such a list returns
+    the version in `current`, and is not recorded in `calls`.
     """
 
     def __init__(self, lists=(), watches=()):
@@ -129,7 +132,7 @@ class ScriptedListWatch:
 
 
 class Recorder:
-    """Keeps what it was told, as tuples that are easy to compare."""
+    """An event handler that records each notification in `told`, as a tuple."""
 
     def __init__(self):
         self.told = []
@@ -147,7 +150,7 @@ class Recorder:
 
 
 class Rig:
-    """An informer over a source, driven in one thread with a clock that stands still by itself."""
+    """An informer with a recording handler and a fake clock, which a test runs step by step."""
 
     def __init__(
         self, source, *, rng=None, transform=drop_managed_fields, relist_seconds=math.inf, **options
@@ -189,10 +192,10 @@ class Rig:
         return wait
 
     def settle(self, seconds=0.0):
-        """Step all reflectors until they have nothing now, then go on for `seconds`.
+        """Step all reflectors until they are idle, and continue for up to `seconds` of fake time.
 
-        Pauses of the reflectors within `seconds` are slept through with the clock. It moves on to
-        the end only if `seconds` are given and some reflector has nothing to do but to look again.
+        The clock is advanced over each wait, such as a backoff, that ends within `seconds`. If
+        all reflectors are only polling, the clock is advanced to the end of `seconds`.
         """
         until = self.clock.monotonic() + seconds
         for _ in range(20_000):

@@ -1,4 +1,4 @@
-"""On real sockets and both API servers, in the threads that a manager would run."""
+"""Tests of informers with real threads and sockets, on the sandbox and a real API server."""
 
 import base64
 import os
@@ -37,7 +37,7 @@ class RealClock:
 
 @contextmanager
 def running(informer):
-    """Step the informer's parts in threads until the end of the block."""
+    """Run each reflector and each handler in its own thread until the `with` block ends."""
     over = threading.Event()
 
     def loop(step):
@@ -57,7 +57,8 @@ def running(informer):
         for thread in threads:
             thread.join(LONG)
         for reflector in informer.reflectors:
-            reflector.step()  # lets go of a watch that was opened meanwhile
+            # This last step closes a watch that was opened while the informer was stopping.
+            reflector.step()
 
 
 def wait_for(true, seconds=LONG):
@@ -77,7 +78,7 @@ def rest(control_plane):
 
 @pytest.fixture
 def namespace(rest):
-    """A namespace of Secrets only; it needs none of our CRDs and ends with the server."""
+    """Create a namespace for Secrets. It needs no CRDs, and stays until the API server stops."""
     name = f"informers-{uuid.uuid4().hex[:8]}"
     rest.post("/api/v1/namespaces", {"metadata": {"name": name}})
     return name
@@ -138,7 +139,7 @@ def test_secrets_are_listed_and_watched_without_their_values(rest, namespace):
         assert time.monotonic() - started < 1.0
 
 
-def test_refusals_of_a_server_have_their_kinds(rest, namespace):
+def test_api_server_errors_are_classified_with_the_expected_status_kind(rest, namespace):
     path = f"/api/v1/namespaces/{namespace}/secrets"
     rest.post(path, secret("x"))
     refused = [
@@ -165,8 +166,11 @@ def test_refusals_of_a_server_have_their_kinds(rest, namespace):
 
 @pytest.mark.envtest
 @pytest.mark.slow
-def test_a_server_that_restarts_or_is_restored_is_seen_anew_within_seconds(tmp_path):
-    """With more objects than a page has, and a version of which the server knows no more."""
+def test_informer_catches_up_within_seconds_after_api_server_restart_or_etcd_restore(tmp_path):
+    """The 501 ConfigMaps need two list pages.
+
+    After the restore, the informer's last resourceVersion is unknown to the API server.
+    """
     backup = tmp_path / "etcd"
     with (
         ControlPlane(Path(os.environ[ASSETS_VARIABLE])) as server,
@@ -194,7 +198,8 @@ def test_a_server_that_restarts_or_is_restored_is_seen_anew_within_seconds(tmp_p
         )
         with running(informer):
             wait_for(lambda: len(informer.store) >= 501, 30)
-            write("something-else", "secrets")  # as the Leases of a cluster: etcd goes on
+            # Advance etcd's revision with an unwatched kind, as Leases do in a real cluster.
+            write("something-else", "secrets")
             server.restart(lambda etcd: shutil.copytree(etcd, backup))
             write("after-the-restart")
             assert seen("after-the-restart") < 10

@@ -1,4 +1,4 @@
-"""What a store and its handlers see of what a server says."""
+"""Tests of how SharedInformer fills its cache and notifies its event handlers."""
 
 import logging
 import threading
@@ -20,7 +20,7 @@ from tests.informers.scripted import (
 )
 
 
-def test_the_first_list_is_told_as_initial_and_what_follows_is_not():
+def test_on_add_gets_initial_true_only_for_objects_of_the_first_list():
     source = ScriptedListWatch(
         [page(7, obj("a", 5))],
         [[added(obj("b", 8)), modified(obj("a", 9)), deleted(obj("b", 10))]],
@@ -36,7 +36,7 @@ def test_the_first_list_is_told_as_initial_and_what_follows_is_not():
     assert rig.store.keys() == ["a/a"]
 
 
-def test_synced_of_a_handler_is_after_its_last_initial_add():
+def test_handler_has_synced_only_after_all_initial_adds_are_delivered():
     synced = []
 
     class Asking(Recorder):
@@ -53,7 +53,7 @@ def test_synced_of_a_handler_is_after_its_last_initial_add():
     assert synced == [False, False]
 
 
-def test_the_transform_runs_before_an_object_is_stored():
+def test_transform_runs_before_an_object_is_stored():
     secret = obj("a", 5)
     secret["metadata"] |= {"annotations": {"x": "y"}, "managedFields": [], "labels": {"l": "m"}}
     drop = drop_metadata("annotations", "managedFields")
@@ -63,7 +63,7 @@ def test_the_transform_runs_before_an_object_is_stored():
     assert set(stored["metadata"]) == {"name", "namespace", "uid", "resourceVersion", "labels"}
 
 
-def test_whoever_steps_a_handler_is_woken_when_there_is_something():
+def test_on_pending_callback_runs_when_a_notification_is_queued():
     rig = Rig(ScriptedListWatch([page(7, obj("a", 5))], [[added(obj("b", 8)), None]]))
     woken = []
     rig.registration.on_pending(lambda: woken.append(rig.registration.pending))
@@ -75,7 +75,7 @@ def test_whoever_steps_a_handler_is_woken_when_there_is_something():
     assert woken == [1]
 
 
-def test_whoever_is_woken_may_wait_for_a_thread_that_asks_the_informer():
+def test_on_pending_callback_does_not_deadlock_with_thread_calling_has_synced():
     events = [added(obj("b", 8)), deleted(obj("b", 9))]
     rig = Rig(ScriptedListWatch([page(7, obj("a", 5))], [events]))
     synced = []
@@ -91,7 +91,7 @@ def test_whoever_is_woken_may_wait_for_a_thread_that_asks_the_informer():
     assert synced == [False, True, True, True]
 
 
-def test_after_stop_nothing_is_told_and_no_handler_joins():
+def test_stopped_informer_delivers_no_notifications_and_rejects_new_handlers():
     rig = Rig(ScriptedListWatch([page(7, obj("a", 5))]))
     rig.settle()
     rig.informer.stop()
@@ -100,7 +100,7 @@ def test_after_stop_nothing_is_told_and_no_handler_joins():
         rig.informer.add_handler(Recorder())
 
 
-def test_a_handler_that_is_stopped_in_the_middle_of_a_long_list_hears_no_more():
+def test_handler_stopped_during_initial_list_receives_no_further_notifications():
     class Stopping(Recorder):
         def on_add(self, obj, initial):
             super().on_add(obj, initial)
@@ -114,7 +114,7 @@ def test_a_handler_that_is_stopped_in_the_middle_of_a_long_list_hears_no_more():
     assert len(stopping.told) == 1
 
 
-def test_several_namespaces_are_synced_when_all_have_been_listed():
+def test_informer_has_synced_only_after_every_namespace_is_listed():
     a = ScriptedListWatch([page(7, obj("x", 5))])
     b = ScriptedListWatch([page(7, obj("y", 6, namespace="b"))])
     rig = Rig(by_namespace(["a", "b"], {"a": a, "b": b}.get))
@@ -134,7 +134,7 @@ def test_several_namespaces_are_synced_when_all_have_been_listed():
 
 
 @pytest.mark.parametrize("namespaces", [[], ["a", ""]])
-def test_no_namespace_at_all_is_refused(namespaces):
+def test_by_namespace_rejects_empty_list_and_empty_namespace_name(namespaces):
     with pytest.raises(ValueError, match="namespaces"):
         by_namespace(namespaces, lambda _: ScriptedListWatch([]))
 
@@ -156,7 +156,7 @@ class Counts:
         self.told.append(("handler_failed", name))
 
 
-def test_metrics_are_told_of_lists_events_and_failures():
+def test_informer_reports_lists_events_and_failures_to_metrics():
     class Raiser(Recorder):
         def on_add(self, obj, initial):
             raise ValueError
@@ -177,7 +177,7 @@ def test_metrics_are_told_of_lists_events_and_failures():
     ]
 
 
-def test_nothing_logged_holds_an_object(caplog):
+def test_informer_logs_and_reprs_do_not_contain_object_data(caplog):
     class Raiser(Recorder):
         def on_add(self, obj, initial):
             raise ValueError(obj)
@@ -198,7 +198,7 @@ def test_nothing_logged_holds_an_object(caplog):
     assert "hunter2" not in repr([rig.informer, rig.registration, rig.reflector])
 
 
-def test_threads_that_reflect_deliver_and_add_handlers_together_lose_nothing():
+def test_handlers_added_during_concurrent_delivery_receive_every_object_once():
     count = 2000
     events = [added(obj(f"o{n}", n)) for n in range(1, count + 1)]
     rig = Rig(ScriptedListWatch([page(1)], [events]))
@@ -226,11 +226,11 @@ def test_threads_that_reflect_deliver_and_add_handlers_together_lose_nothing():
 
 
 class Tracked(dict):
-    """An object of a list, whose end can be seen."""
+    """A dict that supports weak references, so that a test can see when it is freed."""
 
 
-def test_a_page_is_let_go_before_the_next_one_is_asked_for():
-    """Else a list that comes again is in memory twice."""
+def test_list_page_is_freed_before_the_next_page_is_requested():
+    """Otherwise a relist would hold a second copy of every cached object in memory."""
     parsed, left = [], []
 
     class Source(ScriptedListWatch):
@@ -247,8 +247,11 @@ def test_a_page_is_let_go_before_the_next_one_is_asked_for():
     assert left[:8] == [0] * 8
 
 
-def test_of_a_list_that_broke_off_nothing_is_kept():
-    """The error is, for as long as the server is away, and its traceback leads to the objects."""
+def test_last_error_keeps_no_traceback_after_list_fails_midway():
+    """The informer keeps `last_error` for as long as the API server is unreachable.
+
+    A traceback would keep the objects of the incomplete list in memory for all that time.
+    """
     broken = ConnectionFailed("reset", sent=True)
     rig = Rig(ScriptedListWatch([page(7, obj("a", 5), token="t"), broken]))
     rig.step()

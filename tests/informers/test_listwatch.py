@@ -1,4 +1,4 @@
-"""The queries of lists and watches, and what counts as a list."""
+"""Tests of the requests that ListWatch sends, and of how it validates list responses."""
 
 import pytest
 
@@ -9,7 +9,7 @@ from informers import (
 from tests.informers.faketransport import FakeTransport, client, line
 
 
-def test_a_list_asks_for_the_version_or_the_next_page_but_never_both():
+def test_list_sends_resource_version_or_continue_token_but_never_both():
     transport = FakeTransport(
         body=b'{"metadata": {"resourceVersion": "7", "continue": ""}, "items": []}'
     )
@@ -24,7 +24,7 @@ def test_a_list_asks_for_the_version_or_the_next_page_but_never_both():
     assert transport.asked["timeout"] == 65.0
 
 
-def test_a_list_that_is_never_older_asks_for_the_latest_in_pages():
+def test_list_omits_resource_version_zero_when_never_older_is_set():
     transport = FakeTransport(body=b'{"metadata": {"resourceVersion": "7"}, "items": []}')
     source = ListWatch(client(transport), "/users", never_older=True)
     source.list("0", 500, "")
@@ -33,7 +33,7 @@ def test_a_list_that_is_never_older_asks_for_the_latest_in_pages():
     assert transport.asked["query"] == [("resourceVersion", "7")]
 
 
-def test_a_watch_asks_for_bookmarks_and_an_end():
+def test_watch_request_asks_for_bookmarks_and_sets_timeout_seconds():
     transport = FakeTransport(body=line("ADDED", {"a": 1}))
     stream = ListWatch(client(transport), "/users").watch("7", 300)
     assert stream.next() == ("ADDED", {"a": 1})
@@ -47,7 +47,7 @@ def test_a_watch_asks_for_bookmarks_and_an_end():
     assert (transport.asked["timeout"], transport.asked["read_timeout"]) == (10.0, 315.0)
 
 
-def test_metadata_only_asks_for_a_list_and_for_single_objects():
+def test_metadata_only_requests_partial_object_metadata_for_list_and_watch():
     transport = FakeTransport(body=b'{"metadata": {}, "items": []}')
     source = ListWatch(client(transport), "/secrets", metadata_only=True)
     source.list("", 0, "")
@@ -67,7 +67,7 @@ def test_metadata_only_asks_for_a_list_and_for_single_objects():
         (b'{"metadata": {"resourceVersion": null, "continue": 3}, "items": [1]}', ([1], "", "")),
     ],
 )
-def test_lists_as_go_writes_them(body, page):
+def test_list_treats_null_items_and_non_string_metadata_values_as_empty(body, page):
     assert ListWatch(client(FakeTransport(body=body)), "/users").list("", 0, "") == page
 
 
@@ -81,6 +81,6 @@ def test_lists_as_go_writes_them(body, page):
         b'{"kind": "Table", "metadata": {"resourceVersion": "7"}, "rows": [], "items": null}',
     ],
 )
-def test_what_is_no_list_is_not_taken_for_an_empty_one(body):
+def test_list_raises_when_response_is_not_a_list_of_objects(body):
     with pytest.raises(UnexpectedAnswer, match="GET /users: the response is not a list of objects"):
         ListWatch(client(FakeTransport(body=body)), "/users").list("", 0, "")

@@ -1,11 +1,12 @@
-"""Whatever happens between server and reflector, the cache ends as the server's state.
+"""A property test that the informer cache converges to the state of the API server.
 
-Invariants, after any sequence of changes, broken streams, compaction, new defaults, refused calls
-and partial progress of the reflectors, once the server is well again:
-- the store holds exactly the server's objects, and indexes agree;
-- the calls to each handler make a history: add, updates of the last state told, delete; one uid
-  from an add to its delete; and its end is the server's state;
-- nobody changed an object of the store.
+The test runs a random sequence of writes, broken watches, compactions, new CRD defaults, failed
+requests and single reflector steps. Once the API server is healthy again, it checks that:
+- The store holds exactly the server's objects, and the indexes match those objects.
+- Each handler saw a consistent history of each object: an add, then updates that start from the
+  last delivered state, then possibly a delete, all with the same uid. The history ends in the
+  server's state.
+- No object was mutated after it was delivered to a handler.
 """
 
 import random
@@ -48,13 +49,13 @@ REFUSED = ConnectionFailed("Connection refused", sent=False)
 
 
 def things(namespace=None, name=""):
-    """The path of our objects, or of one."""
+    """Return the API path of the Thing collection, or of a single Thing if `name` is given."""
     scope = f"namespaces/{namespace}/" if namespace else ""
     return f"/apis/example.org/v1/{scope}things{name and '/'}{name}"
 
 
 class Historian:
-    """A handler that notes each call which does not follow from those before."""
+    """An event handler that records in `wrong` each notification that contradicts earlier ones."""
 
     def __init__(self):
         self.known = {}
@@ -86,7 +87,7 @@ class Historian:
 
 
 class World:
-    """A server, an informer with handlers, and all that can happen to them."""
+    """A sandbox API server and an informer, with methods for the test's random actions."""
 
     def __init__(self, *, scoped):
         self.client = Client()
@@ -135,14 +136,17 @@ class World:
         self.client.server.store.compact("things.example.org")
 
     def recreate_unseen(self, namespace, name):
-        """Another object has the name when the informer lists again."""
+        """Delete and recreate an object so that the informer sees the new uid only in a relist."""
         self.break_watches()
         self.remove(namespace, name)
         self.put(namespace, name, 1)
         self.compact()
 
     def new_default(self, field):
-        """All objects differ at their old versions, and every watch ends."""
+        """Add a field with a default value to the CRD.
+
+        This ends every watch, and changes the objects without changing their resourceVersions.
+        """
         path = f"{CRDS}/things.example.org"
         crd = self.client.ok("GET", path)
         schema = crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"]
@@ -150,7 +154,7 @@ class World:
         self.client.ok("PUT", path, crd)
 
     def break_watches(self):
-        """As a proxy does that goes away."""
+        """Make every open watch fail with a connection reset, as when a proxy goes down."""
 
         def read():
             raise ConnectionFailed("reset", sent=True)
@@ -196,7 +200,7 @@ actions = st.one_of(
 @example([("put", "a", "x", 1), ("run", 5), ("recreate_unseen", "a", "x")], False)
 @example([("put", "a", "x", 1), ("run", 5), ("new_default", "y")], True)
 @given(st.lists(actions, max_size=40), st.booleans())
-def test_the_cache_ends_as_the_server_s_state(done, scoped):
+def test_informer_cache_converges_to_server_state_after_random_changes_and_failures(done, scoped):
     world = World(scoped=scoped or None)
     for action, *arguments in done:
         if action == "fail":

@@ -1,4 +1,4 @@
-"""What a reflector asks for after each answer, event and error, and how long it waits before."""
+"""Tests of which request a reflector sends after each event or error, and after what delay."""
 
 import itertools
 import logging
@@ -48,7 +48,8 @@ def waits(source):
     return [after - before for before, after in itertools.pairwise(source.times)]
 
 
-# The error, what comes next, and after which wait.
+# Each case in the next three tables starts with the scripted failure or stream, and ends with the
+# expected range of seconds until the next request. OPENING and STREAMS also give that request.
 LISTING = {
     "refused connection": (REFUSED, BACKOFF),
     "deadline": (LATE, BACKOFF),
@@ -92,7 +93,7 @@ STREAMS = {
 
 
 @pytest.mark.parametrize("name", LISTING)
-def test_after_a_failed_list(name):
+def test_reflector_waits_and_retries_after_failed_list(name):
     error, wait = LISTING[name]
     source = ScriptedListWatch([error, page(7, A5)])
     rig = Rig(source)
@@ -105,7 +106,7 @@ def test_after_a_failed_list(name):
 
 
 @pytest.mark.parametrize("name", OPENING)
-def test_after_a_watch_that_was_not_opened(name):
+def test_reflector_relists_after_failed_watch_request_unless_throttled(name):
     error, then, wait = OPENING[name]
     source = ScriptedListWatch([page(7, A5), page(8, A5)], [error])
     rig = Rig(source)
@@ -117,7 +118,7 @@ def test_after_a_watch_that_was_not_opened(name):
 
 
 @pytest.mark.parametrize("name", STREAMS)
-def test_after_a_watch_that_ended(name, caplog):
+def test_reflector_resumes_watch_or_relists_depending_on_how_the_watch_ended(name, caplog):
     caplog.set_level(logging.INFO)
     steps, then, wait = STREAMS[name]
     source = ScriptedListWatch([page(7, A5), page(8, A5)], [steps])
@@ -130,7 +131,7 @@ def test_after_a_watch_that_ended(name, caplog):
     assert ("the watch broke" in caplog.text) is (name == "reset by a load balancer")
 
 
-def test_events_and_bookmarks_move_the_version():
+def test_watch_resumes_from_resource_version_of_last_event_or_bookmark():
     events = [added(obj("b", 8)), modified(obj("a", 9)), deleted(obj("b", 10)), 2]
     source = ScriptedListWatch([page(7, A5)], [[*events, END], [bookmark(20), 2, END]])
     rig = Rig(source)
@@ -165,7 +166,7 @@ def without(item, *path):
         bookmark(99)._replace(type="NEWS"),
     ],
 )
-def test_an_event_that_is_not_understood_neither_ends_the_watch_nor_becomes_a_version(strange):
+def test_malformed_event_neither_ends_watch_nor_changes_resource_version(strange):
     source = ScriptedListWatch([page(7, A5)], [[strange, added(obj("b", 8)), strange, END]])
     rig = Rig(source)
     rig.settle(seconds=1)
@@ -176,8 +177,11 @@ def test_an_event_that_is_not_understood_neither_ends_the_watch_nor_becomes_a_ve
 # --- lists -----------------------------------------------------------------------------------
 
 
-def test_a_list_after_a_410_is_of_the_latest_version_and_in_pages():
-    """`limit` beside a version means exactly that one: the state of before, for ever."""
+def test_relist_after_410_requests_latest_resource_version_in_pages():
+    """The relist must not send the last resourceVersion.
+
+    Together with `limit`, the API server would return exactly that old version every time.
+    """
     source = ScriptedListWatch([page(7, A5, token="t"), page(7), page(9, obj("a", 8))], [EXPIRED])
     rig = Rig(source)
     rig.settle(seconds=3)
@@ -192,7 +196,7 @@ def test_a_list_after_a_410_is_of_the_latest_version_and_in_pages():
 @pytest.mark.parametrize(
     ("error", "limit", "wait"), [(EXPIRED, 0, (0, 0)), (BROKEN, 500, (1.6, 3.2))]
 )
-def test_a_list_that_fails_in_the_middle_starts_again_and_replaces_nothing(error, limit, wait):
+def test_list_restarts_without_changing_the_cache_when_a_later_page_fails(error, limit, wait):
     source = ScriptedListWatch(
         [page(7, A5, obj("b", 6)), page(8, A5, token="t"), error, page(8, A5, obj("b", 6))],
         [EXPIRED],
@@ -204,7 +208,7 @@ def test_a_list_that_fails_in_the_middle_starts_again_and_replaces_nothing(error
     assert [told[0] for told in rig.told] == ["add", "add"]
 
 
-def test_a_server_that_gives_pages_though_nobody_asked_for_them_is_not_hurried():
+def test_reflector_backs_off_when_continue_token_of_list_without_limit_expires():
     source = ScriptedListWatch([page(7, token="t"), EXPIRED] * 2)
     Rig(source).settle(seconds=2)
     assert [call[2:] for call in source.calls[:5]] == [
@@ -218,7 +222,7 @@ def test_a_server_that_gives_pages_though_nobody_asked_for_them_is_not_hurried()
 
 
 class Always(random.Random):
-    """Always at the same place of a range: 0 is its beginning, 0.5 its middle."""
+    """A Random that always picks the same point of a range (0 is the start, 0.5 the middle)."""
 
     def __init__(self, place):
         super().__init__()
@@ -226,7 +230,7 @@ class Always(random.Random):
 
 
 @pytest.mark.parametrize(("place", "first", "second"), [(0.5, 450, 150), (0, 300, 240)])
-def test_an_event_that_never_came_is_made_up_for_by_a_list_when_it_is_due(place, first, second):
+def test_periodic_relist_delivers_changes_that_the_watch_missed(place, first, second):
     source = ScriptedListWatch(
         [page(7, A5, obj("b", 6)), page(9, obj("a", 8))], [[first, END], [second, END]]
     )
@@ -235,19 +239,20 @@ def test_an_event_that_never_came_is_made_up_for_by_a_list_when_it_is_due(place,
     assert source.calls[:4] == [
         ("LIST", "0", 500, ""),
         ("WATCH", "7", first),
-        ("WATCH", "7", second),  # no longer than until the list is due
+        # The second watch is shortened so that it ends when the relist is due.
+        ("WATCH", "7", second),
         ("LIST", "", 500, ""),
     ]
     assert rig.told[2:] == [("delete", "a/b", "6", True), ("update", "a/a", "5", "8")]
 
 
-def test_a_list_that_is_due_soon_still_leaves_a_watch_a_second():
+def test_watch_timeout_is_at_least_one_second():
     source = ScriptedListWatch([page(7)], [[2, END]])
     Rig(source, relist_seconds=0.5).settle()
     assert [call[2] for call in source.calls if call[0] == "WATCH"] == [1, 1]
 
 
-def test_a_watch_lasts_between_five_and_ten_minutes():
+def test_watch_timeout_is_random_between_five_and_ten_minutes():
     source = ScriptedListWatch([page(7)], [[60, END]] * 200)
     Rig(source).settle()
     seconds = [call[2] for call in source.calls if call[0] == "WATCH"]
@@ -255,8 +260,8 @@ def test_a_watch_lasts_between_five_and_ten_minutes():
     assert max(seconds) - min(seconds) > 200
 
 
-def test_a_restored_etcd_is_noticed_before_the_next_watch():
-    """A watch from a version that is yet to come is taken, and says nothing."""
+def test_reflector_relists_when_etcd_restore_lowers_the_resource_version():
+    """The API server would accept a watch from a future resourceVersion, and send no events."""
     source = ScriptedListWatch([page(700, A5), page(70, obj("a", 60))])
     source.current = 70
     rig = Rig(source)
@@ -268,7 +273,7 @@ def test_a_restored_etcd_is_noticed_before_the_next_watch():
 # --- waits -----------------------------------------------------------------------------------
 
 
-def test_each_failure_waits_longer_also_with_good_lists_between():
+def test_backoff_grows_with_each_watch_failure_despite_successful_lists():
     source = ScriptedListWatch([page(n) for n in range(1, 20)], [FORBIDDEN] * 8)
     Rig(source).settle(seconds=100)
     found = [wait for wait in waits(source) if wait][:8]
@@ -277,7 +282,7 @@ def test_each_failure_waits_longer_also_with_good_lists_between():
     assert len({round(wait / n, 3) for n, wait in zip(nominal, found, strict=True)}) > 6
 
 
-def test_two_quiet_minutes_start_the_backoff_over():
+def test_backoff_resets_after_two_minutes_without_failure():
     ends = [[quiet, error_event(500, "InternalError")] for quiet in (1, 1, 119, 121, 1)]
     source = ScriptedListWatch([page(n) for n in range(1, 20)], ends)
     Rig(source).settle(seconds=400)
@@ -288,7 +293,7 @@ def test_two_quiet_minutes_start_the_backoff_over():
     ]
 
 
-def test_watches_that_a_proxy_cuts_are_no_failures():
+def test_watches_closed_every_minute_do_not_prevent_backoff_reset():
     ends = [*[[error_event(500, "InternalError")]] * 5, *[[60, END]] * 3, [EXPIRED]]
     source = ScriptedListWatch([page(n) for n in range(1, 20)], ends)
     Rig(source).settle(seconds=400)
@@ -296,7 +301,7 @@ def test_watches_that_a_proxy_cuts_are_no_failures():
     assert BACKOFF[0] <= waits(source)[-2] < BACKOFF[1]
 
 
-def test_what_an_outage_built_up_does_not_hold_up_a_server_that_answers():
+def test_backoff_resets_when_server_responds_after_an_outage():
     source = ScriptedListWatch([page(7), *[REFUSED] * 8, EXPIRED, page(9)], [REFUSED])
     Rig(source).settle(seconds=200)
     assert source.versions[-2:] == [LIST, ("WATCH", "9")]
@@ -304,20 +309,21 @@ def test_what_an_outage_built_up_does_not_hold_up_a_server_that_answers():
     assert BACKOFF[0] <= waits(source)[-2] < BACKOFF[1]
 
 
-def test_once_somebody_got_an_answer_it_tries_at_once_and_the_backoff_starts_over():
+def test_reflector_retries_immediately_when_another_client_reaches_the_server():
     answered = [0.0]
     source = ScriptedListWatch([*[REFUSED] * 4, EXPIRED])
     rig = Rig(source, last_answer=lambda: answered[0])
     while len(source.calls) < 4:
         rig.clock.advance(rig.step())
-    assert rig.step() <= 1.0  # it looks again soon, whenever its own next try is due
+    # During a long backoff, the reflector still checks `last_answer` at least once a second.
+    assert rig.step() <= 1.0
     assert len(source.calls) == 4
     answered[0] = rig.clock.monotonic()
     assert BACKOFF[0] <= rig.step() < BACKOFF[1]
     assert len(source.calls) == 5
 
 
-def test_who_was_answered_is_not_hurried():
+def test_reflector_honors_retry_after_even_when_other_clients_reach_the_server():
     source = ScriptedListWatch([THROTTLED])
     rig = Rig(source, last_answer=lambda: float("inf"))
     assert rig.step() == 3.0
@@ -326,14 +332,14 @@ def test_who_was_answered_is_not_hurried():
     assert len(source.calls) == 1
 
 
-def test_a_pause_of_days_is_cut_to_ten_minutes():
+def test_retry_after_is_capped_at_ten_minutes():
     assert Rig(ScriptedListWatch([StatusError(429, retry_after=86400.0)])).step() == 600.0
 
 
-# --- the end ---------------------------------------------------------------------------------
+# --- stopping --------------------------------------------------------------------------------
 
 
-def test_stop_ends_the_stream_and_all_steps():
+def test_stopping_informer_closes_watch_stream_and_stops_reflector():
     source = ScriptedListWatch([page(7)])
     rig = Rig(source)
     rig.settle()
@@ -344,7 +350,7 @@ def test_stop_ends_the_stream_and_all_steps():
     assert rig.reflector.state.name == "STOPPED"
 
 
-def test_stop_while_a_watch_is_being_opened_closes_it():
+def test_watch_stream_is_closed_when_informer_stops_during_the_watch_request():
     source = ScriptedListWatch([page(7)])
     rig = Rig(source)
     rig.step()

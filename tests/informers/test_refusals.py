@@ -1,4 +1,4 @@
-"""Every answer other than success, as the error it becomes."""
+"""Tests of how RestClient turns an unsuccessful HTTP response into a StatusError."""
 
 import orjson
 import pytest
@@ -46,7 +46,7 @@ KINDS = [
 
 
 @pytest.mark.parametrize(("code", "body", "kind"), KINDS)
-def test_the_table_of_refusals(code, body, kind):
+def test_status_kind_is_derived_from_http_code_and_response_body(code, body, kind):
     error = refusal(FakeTransport(code, body))
     assert error.kind is kind
     assert error.code == code
@@ -56,7 +56,7 @@ def test_the_table_of_refusals(code, body, kind):
     assert str(code) in str(error)
 
 
-def test_every_kind_of_refusal_is_in_the_table():
+def test_every_status_kind_has_a_test_case():
     assert {kind for _, _, kind in KINDS} == set(StatusKind)
 
 
@@ -77,7 +77,7 @@ def test_every_kind_of_refusal_is_in_the_table():
         ("Tue, 99 Foo 2030 12:00:30 GMT", "", None),
     ],
 )
-def test_the_pause_is_taken_from_the_header_in_either_form(header, date, seconds):
+def test_retry_after_header_is_parsed_as_seconds_or_http_date(header, date, seconds):
     headers = {"Retry_After": header} | ({"Date": date} if date else {})
     error = refusal(FakeTransport(429, b"Too many requests", **headers))
     assert error.retry_after == seconds
@@ -85,7 +85,7 @@ def test_the_pause_is_taken_from_the_header_in_either_form(header, date, seconds
     assert error.message == "Too many requests"
 
 
-def test_the_pause_in_a_status_counts_where_there_is_no_header():
+def test_retry_after_comes_from_status_body_when_header_is_missing():
     body = status(429, "TooManyRequests", retryAfterSeconds=7)
     assert refusal(FakeTransport(429, body)).retry_after == 7.0
     assert refusal(FakeTransport(429, body, retry_after="2")).retry_after == 2.0
@@ -101,14 +101,14 @@ def test_the_pause_in_a_status_counts_where_there_is_no_header():
         b"\xff\xfe\x00",
     ],
 )
-def test_a_strange_status_is_still_an_error_with_the_code_of_the_answer(body):
+def test_status_error_uses_http_code_when_status_body_is_malformed(body):
     error = refusal(FakeTransport(500, body))
     assert (error.code, error.kind, error.retry_after) == (500, StatusKind.SERVER_FAULT, None)
     assert error.causes == []
 
 
 @pytest.mark.parametrize("code", [400, 422])
-def test_where_the_server_quotes_the_object_only_the_fields_are_shown(code):
+def test_validation_error_text_shows_field_names_but_not_their_values(code):
     causes = [
         {"reason": "FieldValueInvalid", "field": "spec.email", "message": "hunter2"},
         {"reason": "FieldValueInvalid", "field": "spec.email", "message": "hunter2"},
@@ -121,10 +121,10 @@ def test_where_the_server_quotes_the_object_only_the_fields_are_shown(code):
     assert error.message == "hunter2"
 
 
-def test_a_long_message_is_cut():
+def test_status_error_truncates_long_server_message():
     assert len(str(refusal(FakeTransport(403, status(403, "Forbidden", "x" * 9999))))) < 400
     assert len(refusal(FakeTransport(502, b"x" * 9999)).message) == 300
 
 
-def test_an_error_in_a_watch_names_no_request():
+def test_status_error_without_request_prints_only_code_reason_and_message():
     assert str(StatusError(410, "Expired", "too old")) == "410 Expired: too old"

@@ -1,4 +1,4 @@
-"""A registration that is fed by other code than the informer's."""
+"""Tests of a handler's Registration when notifications are enqueued without an informer."""
 
 import logging
 from types import SimpleNamespace
@@ -8,7 +8,7 @@ from informers.handler import Notification
 from informers.reflector import NoMetrics
 
 
-def test_only_the_first_of_waiting_notifications_asks_for_a_wake():
+def test_enqueue_requests_wakeup_only_for_first_pending_notification():
     told, added = [], [Notification("on_add", {}, True)]
     handler = SimpleNamespace(on_add=lambda *_: told.append(registration.has_synced()))
     registration = Registration(handler, "users", NoMetrics(), logging.getLogger())

@@ -1,4 +1,4 @@
-"""What is sent, what comes back, and what is told on the way."""
+"""Tests of RestClient's requests, response handling, metrics and `fence` callback."""
 
 import pytest
 
@@ -35,7 +35,9 @@ LIMIT = ("limit", "1")
         (lambda c: c.patch("/x", [], content_type=PatchType.JSON), "PATCH", PATCHED, "[]", []),
     ],
 )
-def test_what_each_call_sends(call, method, headers, body, query):
+def test_rest_client_sends_expected_headers_query_and_body_for_each_method(
+    call, method, headers, body, query
+):
     transport = FakeTransport(body=b'{"a": 1}')
     assert call(client(transport)) == {"a": 1}
     assert transport.asked == {
@@ -49,7 +51,7 @@ def test_what_each_call_sends(call, method, headers, body, query):
 
 
 @pytest.mark.parametrize("method", ["POST", "PUT", "PATCH", "DELETE"])
-def test_the_fence_is_told_the_time_of_each_write_and_can_stop_it(method):
+def test_fence_callback_receives_timeout_of_each_write_and_can_abort_the_write(method):
     class LostError(Exception):
         pass
 
@@ -76,7 +78,7 @@ def test_the_fence_is_told_the_time_of_each_write_and_can_stop_it(method):
 
 
 @pytest.mark.parametrize("body", [b"", b"[]", b"null", b"<html>secret</html>", b'{"a":', b"\xff"])
-def test_a_success_that_is_no_object_is_not_taken_for_one(body):
+def test_rest_client_raises_when_success_body_is_not_a_json_object(body):
     says = "something in front of the API server" if body.startswith(b"<html") else "success, but"
     with pytest.raises(UnexpectedAnswer, match=f"GET /x: {says}") as caught:
         client(FakeTransport(201, body)).get("/x")
@@ -91,7 +93,7 @@ class Counts:
         self.told.append(labels)
 
 
-def test_each_request_is_counted_with_its_code_time_and_sizes():
+def test_request_metrics_record_status_code_duration_and_sizes():
     clock, counts = FakeClock(), Counts()
     transport = FakeTransport(404, b"gone")
     rest = client(transport, metrics=counts, host="api:6443", monotonic=clock.monotonic)
@@ -111,7 +113,7 @@ def test_each_request_is_counted_with_its_code_time_and_sizes():
 
 
 @pytest.mark.parametrize("error", [DeadlineExceeded("x", sent=True), StreamClosed("x"), None])
-def test_a_refused_stream_is_closed_and_its_status_counts_whatever_comes_of_its_body(error):
+def test_rejected_stream_is_closed_and_raises_status_error_even_if_body_is_incomplete(error):
     transport = FakeTransport(429, retry_after="1")
     transport.opened = Bytes([b"half", None] if error is None else [b"half"], error)
     with pytest.raises(StatusError) as caught:
@@ -121,7 +123,7 @@ def test_a_refused_stream_is_closed_and_its_status_counts_whatever_comes_of_its_
     assert transport.opened.closed
 
 
-def test_all_clients_of_a_server_know_when_it_last_answered():
+def test_fenced_client_shares_last_response_time_with_original_client():
     transport, stopped = FakeTransport(), []
     first = client(transport, monotonic=lambda: 7.0)
     second = first.fenced(stopped.append)

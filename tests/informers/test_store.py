@@ -1,4 +1,4 @@
-"""Store and indexer: equal to a plain dictionary, whatever is done to them."""
+"""Tests of Indexer and Lister, which store and look up the objects of the informer cache."""
 
 import sys
 import threading
@@ -21,7 +21,7 @@ def labelled(name, *found, namespace="a"):
     return item
 
 
-def test_a_lister_reads_the_store():
+def test_lister_finds_stored_objects_by_name_namespace_and_index():
     store = Indexer({"label": labels})
     lister = Lister(store)
     x, y, node = labelled("x", "l"), labelled("y", namespace="a-b"), labelled("n", namespace=None)
@@ -50,7 +50,7 @@ changes = st.lists(
 
 
 @given(changes)
-def test_the_indexes_are_those_of_the_objects_after_any_changes(done):
+def test_indexes_match_stored_objects_after_random_changes(done):
     store = Indexer({"label": labels})
     other = labelled("x", "p", namespace="b")
     expected = {"b/x": other}
@@ -73,7 +73,7 @@ def test_the_indexes_are_those_of_the_objects_after_any_changes(done):
             assert {key_of(item) for item in store.by_index("label", label)} == keys
 
 
-def test_readers_see_a_replacement_whole_or_not_at_all():
+def test_store_replace_is_atomic_for_concurrent_readers():
     store = Indexer({"label": labels})
     states = [{f"a/{s}{i}": labelled(f"{s}{i}", s) for i in range(50)} for s in ("p", "q")]
     store.replace(states[0])

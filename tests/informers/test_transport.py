@@ -1,4 +1,4 @@
-"""ApiClientTransport: what is sent, what comes back, and that every call ends in time."""
+"""Tests of ApiClientTransport on real sockets: requests, TLS, proxies, timeouts and streams."""
 
 import itertools
 import socket
@@ -31,10 +31,10 @@ from tests.informers.rawserver import (
     transport_to,
 )
 
-# --- a call ----------------------------------------------------------------------------------
+# --- requests --------------------------------------------------------------------------------
 
 
-def test_a_request_goes_out_as_given_and_its_answer_comes_back(site):
+def test_request_sends_query_headers_and_body_and_returns_the_response(site):
     place = site(serve(lambda peer: peer.answer(b'{"a": 1}', "201 Created", X_Note="n")))
     with place as transport:
         answer = transport.request(
@@ -65,7 +65,7 @@ def chunks(peer):
 
 
 @pytest.mark.parametrize("answer", [lambda peer: peer.answer(b"x" * 100_000), chunks])
-def test_connections_are_kept_alive(site, answer):
+def test_requests_and_streams_reuse_a_keep_alive_connection(site, answer):
     place = site(serve(answer))
     with place as transport:
         for _ in range(3):
@@ -84,7 +84,7 @@ def test_connections_are_kept_alive(site, answer):
         b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n{}",
     ],
 )
-def test_a_connection_that_the_server_closes_is_not_used_again(answer):
+def test_connection_is_not_reused_after_server_closes_it(answer):
     def once(peer):
         peer.receive()
         peer.send(answer)
@@ -96,7 +96,7 @@ def test_a_connection_that_the_server_closes_is_not_used_again(answer):
             assert site.server.connections[-1].closed.wait(LONG)
 
 
-def test_what_comes_after_an_answer_is_not_taken_for_the_next(site):
+def test_extra_bytes_after_a_response_are_not_read_as_the_next_response(site):
     def too_much(peer):
         while peer.receive():
             peer.send(b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n")
@@ -106,7 +106,7 @@ def test_what_comes_after_an_answer_is_not_taken_for_the_next(site):
         assert [transport.request("GET", "/", timeout=LONG).body for _ in range(3)] == [b"{}"] * 3
 
 
-def test_an_answer_that_comes_too_late_is_not_taken_for_the_next(site):
+def test_late_bytes_of_timed_out_response_do_not_corrupt_the_next_response(site):
     def late(peer):
         while peer.receive():
             peer.send(b"HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\n{}")
@@ -120,7 +120,7 @@ def test_an_answer_that_comes_too_late_is_not_taken_for_the_next(site):
 
 
 @pytest.mark.parametrize("status", ["302 Found", "404 Not Found", "429 Too Many", "500 Oops"])
-def test_every_status_is_an_answer_and_nothing_is_followed_or_retried(status):
+def test_redirect_and_error_responses_are_returned_without_following_or_retrying(status):
     place = Site(serve(lambda p: p.answer(b"no", status, Location="/y", Retry_After="1")))
     with place as transport:
         answer = transport.request("GET", "/x", timeout=LONG)
@@ -142,7 +142,7 @@ def test_every_status_is_an_answer_and_nothing_is_followed_or_retried(status):
     ],
 )
 @pytest.mark.parametrize("end", [lambda peer: None, Peer.reset], ids=["closed", "reset"])
-def test_an_answer_that_breaks_off_is_a_failed_connection(sent, end):
+def test_truncated_or_malformed_response_raises_connection_failed(sent, end):
     def broken(peer):
         peer.receive()
         peer.send(sent)
@@ -156,7 +156,7 @@ def test_an_answer_that_breaks_off_is_a_failed_connection(sent, end):
 
 
 @pytest.mark.parametrize("chunked", [False, True])
-def test_an_answer_may_be_as_long_as_the_bound(chunked):
+def test_response_is_rejected_only_when_longer_than_max_bytes(chunked):
     def answer(peer):
         body = b"x" * int(peer.requests[-1][0].split()[1][1:])
         if chunked:
@@ -174,7 +174,7 @@ def test_an_answer_may_be_as_long_as_the_bound(chunked):
         assert len(transport.request("GET", "/10", timeout=LONG).body) == 10
 
 
-def test_many_threads_share_a_transport(site):
+def test_threads_sharing_a_transport_each_receive_their_own_response(site):
     def call(number):
         body = str(number).encode()
         return transport.request("POST", "/x", body=body, timeout=LONG).body == body
@@ -209,10 +209,10 @@ def test_closing_the_transport_ends_calls_in_progress_and_refuses_new_ones(site,
         assert "closed" in str(error)
 
 
-# --- who may still stop it -------------------------------------------------------------------
+# --- the before_send callback ----------------------------------------------------------------
 
 
-def test_whoever_stops_a_call_is_told_its_time_and_not_a_byte_is_sent(site):
+def test_request_is_not_sent_when_before_send_callback_raises(site):
     told = []
 
     def stop(seconds):
@@ -221,7 +221,8 @@ def test_whoever_stops_a_call_is_told_its_time_and_not_a_byte_is_sent(site):
 
     place = site(serve(Peer.answer))
     with place as transport:
-        for path in ("/before", "/after"):  # the second over a connection that stands
+        # The second iteration reuses the connection that the first one left open.
+        for path in ("/before", "/after"):
             with pytest.raises(KeyError, match="lease"):
                 transport.request("PATCH", "/", body=b"{}", timeout=LONG, before_send=stop)
             transport.request("GET", path, timeout=LONG)
@@ -233,7 +234,7 @@ def test_whoever_stops_a_call_is_told_its_time_and_not_a_byte_is_sent(site):
 
 
 def python_3_13(*args, **kwargs):
-    """A context as `ssl.create_default_context` makes it there."""
+    """Return a default SSL context with the strict verification that Python 3.13 enables."""
     context = REAL_CONTEXT(*args, **kwargs)
     context.verify_flags |= ssl.VERIFY_X509_STRICT
     return context
@@ -242,7 +243,7 @@ def python_3_13(*args, **kwargs):
 REAL_CONTEXT = ssl.create_default_context
 
 
-def test_a_certificate_needs_no_key_identifier(certificate, monkeypatch):
+def test_server_certificate_without_key_identifier_is_accepted(certificate, monkeypatch):
     monkeypatch.setattr(ssl, "create_default_context", python_3_13)
     with Site(serve(Peer.answer), certificate) as transport:
         assert transport.request("GET", "/", timeout=LONG).status == 200
@@ -256,7 +257,7 @@ def test_a_certificate_needs_no_key_identifier(certificate, monkeypatch):
         ({"address": "127.0.0.2"}, "is for another name"),
     ],
 )
-def test_a_certificate_that_is_refused_says_why(certificate, tmp_path, made, said):
+def test_error_explains_why_server_certificate_was_rejected(certificate, tmp_path, made, said):
     served = Certificate(tmp_path, **made)
     with (
         RawServer(serve(Peer.answer), served.context()) as server,
@@ -272,7 +273,7 @@ def test_a_certificate_that_is_refused_says_why(certificate, tmp_path, made, sai
 # --- proxies ---------------------------------------------------------------------------------
 
 
-def test_a_plain_proxy_is_asked_for_the_whole_address():
+def test_http_proxy_receives_absolute_url_and_proxy_credentials():
     with RawServer(serve(lambda peer: peer.answer(b"proxied"))) as proxy:
         account = proxy.url.replace("//", "//me:p%40ss@")
         with transport_to("http://API.example:8080/base", proxy=account) as transport:
@@ -285,7 +286,7 @@ def test_a_plain_proxy_is_asked_for_the_whole_address():
 
 
 @pytest.mark.parametrize("tls", [False, True])
-def test_tls_goes_through_a_proxy_s_tunnel(certificate, monkeypatch, tls):
+def test_https_request_is_tunnelled_through_proxy_with_connect(certificate, monkeypatch, tls):
     def answer(peer):
         if peer.requests[-1][0].startswith("GET /slow"):
             peer.drip(b"HTTP/1.1 200 OK\r\nX-Padding: " + b"x" * 100)
@@ -303,7 +304,8 @@ def test_tls_goes_through_a_proxy_s_tunnel(certificate, monkeypatch, tls):
             pump(peer.sock, other)
             back.join(LONG)
 
-    monkeypatch.setenv("SSL_CERT_FILE", str(certificate.path))  # for a proxy that speaks TLS
+    # Make the client trust the proxy's certificate in the case where the proxy uses TLS.
+    monkeypatch.setenv("SSL_CERT_FILE", str(certificate.path))
     with place, RawServer(tunnel, certificate.context() if tls else None) as proxy:
         headers = {"Proxy-Authorization": "Basic cHJveHk="}
         with transport_to(
@@ -331,7 +333,7 @@ def pump(source, target):
         return
 
 
-def test_what_a_proxy_says_to_a_refused_tunnel_is_told():
+def test_error_includes_proxy_status_when_proxy_refuses_the_tunnel():
     def refuse(peer):
         peer.receive()
         peer.send(b"HTTP/1.1 407 Who are you\r\nContent-Length: 0\r\n\r\n")
@@ -349,7 +351,7 @@ def test_what_a_proxy_says_to_a_refused_tunnel_is_told():
 # --- credentials -----------------------------------------------------------------------------
 
 
-def test_the_token_is_asked_for_on_each_call_and_sent_without_its_line_end():
+def test_bearer_token_is_refreshed_for_each_request_and_sent_without_newline():
     with RawServer(serve(Peer.answer)) as server:
         configuration = client.Configuration(host=server.url)
         tokens = iter(["bearer one\n", "bearer two\n"])
@@ -368,11 +370,13 @@ def test_the_token_is_asked_for_on_each_call_and_sent_without_its_line_end():
         assert isinstance(error, ConnectionFailed)
         assert not error.sent
         assert "StopIteration" in str(error)
-        assert error.__context__ is None  # what a plugin printed may be a token
+        # The hook's exception must not be chained, because a credential plugin's output may
+        # contain a token.
+        assert error.__context__ is None
         transport.close()
 
 
-def test_a_secret_that_no_header_can_hold_is_not_quoted():
+def test_error_does_not_quote_credential_that_is_invalid_as_header_value():
     with RawServer(serve(Peer.answer)) as server:
         for token in (
             "bearer secret\nX: y",
@@ -404,7 +408,7 @@ def test_a_secret_that_no_header_can_hold_is_not_quoted():
     ],
     ids=["with a length", "without a length", "in chunks", "the size of a chunk", "the head"],
 )
-def test_a_server_that_drips_ends_with_the_deadline(site, dripped):
+def test_request_times_out_when_server_sends_response_slowly(site, dripped):
     def drip(peer):
         peer.receive()
         peer.send(dripped[:50])
@@ -417,8 +421,8 @@ def test_a_server_that_drips_ends_with_the_deadline(site, dripped):
         assert SHORT <= seconds < SHORT + 0.3
 
 
-def test_a_server_that_is_never_silent_ends_with_the_deadline():
-    """Each look at the clock takes a second here, and this answer many reads."""
+def test_request_times_out_even_when_server_sends_data_continuously():
+    """The fake clock advances a second on each call, and the large response needs many reads."""
     ticks = map(float, itertools.count()).__next__
     padding = {f"X_{number}": "x" * 10_000 for number in range(90)}
     with RawServer(serve(lambda peer: peer.answer(**padding))) as server:
@@ -430,7 +434,7 @@ def test_a_server_that_is_never_silent_ends_with_the_deadline():
         assert isinstance(error, DeadlineExceeded)
 
 
-def test_a_proxy_that_drips_ends_with_the_deadline_and_nothing_was_sent():
+def test_request_times_out_unsent_when_proxy_responds_slowly_to_connect():
     def drip(peer):
         peer.receive()
         peer.drip(b"HTTP/1.1 200 OK\r\nX-Padding: " + b"x" * 100)
@@ -446,9 +450,10 @@ def test_a_proxy_that_drips_ends_with_the_deadline_and_nothing_was_sent():
 
 
 @pytest.mark.parametrize("size", [0, 64 << 20], ids=["no answer", "the request is not taken"])
-def test_a_server_that_does_nothing_ends_with_the_deadline(site, size):
+def test_request_times_out_when_server_neither_reads_nor_responds(site, size):
     with site(Peer.hang) as transport:
-        body, limit = b"x" * size, 1.0  # The handshake must fit in, also on a busy machine.
+        # The timeout must leave time for the TLS handshake, even on a busy machine.
+        body, limit = b"x" * size, 1.0
         error, seconds = failed(lambda: transport.request("POST", "/x", body=body, timeout=limit))
         assert isinstance(error, DeadlineExceeded)
         assert error.sent
@@ -457,7 +462,7 @@ def test_a_server_that_does_nothing_ends_with_the_deadline(site, size):
 
 @pytest.fixture
 def black_hole():
-    """A port where nobody accepts and the queue of waiting connections is full."""
+    """Yield a loopback port on which connecting hangs, because its listen backlog is full."""
     with socket.socket() as listener:
         listener.bind(("127.0.0.1", 0))
         listener.listen(0)
@@ -470,7 +475,7 @@ def black_hole():
             waiter.close()
 
 
-def test_an_address_that_does_not_answer_leaves_time_for_the_next(black_hole, monkeypatch):
+def test_transport_connects_to_second_address_when_first_address_hangs(black_hole, monkeypatch):
     with RawServer(serve(lambda peer: peer.answer(b"here"))) as server:
         both = [
             (socket.AF_INET, socket.SOCK_STREAM, 6, "", ("127.0.0.1", port))
@@ -481,7 +486,7 @@ def test_an_address_that_does_not_answer_leaves_time_for_the_next(black_hole, mo
             assert transport.request("GET", "/x", timeout=2 * SHORT).body == b"here"
 
 
-def test_a_name_that_is_not_found_is_a_failed_connection(monkeypatch):
+def test_unresolvable_host_name_raises_connection_failed(monkeypatch):
     def unknown(*_, **__):
         raise socket.gaierror(-2, "Name or service not known")
 
@@ -492,7 +497,7 @@ def test_a_name_that_is_not_found_is_a_failed_connection(monkeypatch):
     assert not error.sent
 
 
-def test_a_handshake_that_does_not_go_on_ends_with_the_deadline(certificate):
+def test_request_times_out_when_tls_handshake_stalls(certificate):
     with RawServer(Peer.hang) as server:
         url = server.url.replace("http:", "https:")
         with transport_to(url, ca=certificate.path) as transport:
@@ -502,7 +507,7 @@ def test_a_handshake_that_does_not_go_on_ends_with_the_deadline(certificate):
             assert SHORT <= seconds < SHORT + 0.3, "it has all of the time, and no more"
 
 
-# --- an answer that goes on ------------------------------------------------------------------
+# --- streamed responses ----------------------------------------------------------------------
 
 
 def streaming(*pieces, then=Peer.hang):
@@ -527,7 +532,7 @@ def read_for(stream, size):
     return data
 
 
-def test_a_stream_gives_what_comes_when_it_comes_and_then_its_end(site):
+def test_stream_read_returns_chunks_as_they_arrive_and_empty_bytes_at_the_end(site):
     more = threading.Event()
 
     def late(peer):
@@ -549,7 +554,7 @@ def test_a_stream_gives_what_comes_when_it_comes_and_then_its_end(site):
             stream.read()
 
 
-def test_a_half_open_connection_ends_with_the_read_timeout(site):
+def test_stream_read_times_out_when_server_goes_silent(site):
     def drip(peer):
         for _ in range(6):
             time.sleep(SHORT / 3)
@@ -558,14 +563,15 @@ def test_a_half_open_connection_ends_with_the_read_timeout(site):
 
     with site(streaming(then=drip)) as transport:
         stream = watch(transport, read_timeout=SHORT)
-        assert read_for(stream, 6) == b"x" * 6  # it starts anew with each byte
+        # The six bytes take longer than the read timeout, but each byte restarts the timeout.
+        assert read_for(stream, 6) == b"x" * 6
         error, seconds = failed(stream.read)
         assert isinstance(error, DeadlineExceeded)
         assert SHORT <= seconds < SHORT + 0.3
         stream.close()
 
 
-def test_the_whole_of_a_refused_stream_must_come_in_time():
+def test_request_timeout_also_limits_reading_the_body_of_a_rejected_stream():
     def refuse(peer):
         peer.receive()
         peer.send(b"HTTP/1.1 403 Forbidden\r\nContent-Length: 1000\r\n\r\n")
@@ -581,7 +587,7 @@ def test_the_whole_of_a_refused_stream_must_come_in_time():
 
 
 @pytest.mark.parametrize("head", [CHUNKED, b"HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n"])
-def test_close_ends_a_read_that_waits_in_another_thread(site, head):
+def test_closing_stream_interrupts_read_blocked_in_another_thread(site, head):
     def silent(peer):
         peer.receive()
         peer.send(head)
@@ -597,7 +603,7 @@ def test_close_ends_a_read_that_waits_in_another_thread(site, head):
         assert time.monotonic() - started < 0.5
 
 
-def test_streams_closed_at_any_moment_of_a_read_leave_nothing_open():
+def test_closing_busy_stream_at_any_moment_raises_stream_closed_in_reader():
     def busy(peer):
         peer.receive()
         peer.send(CHUNKED)

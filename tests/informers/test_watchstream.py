@@ -1,4 +1,4 @@
-"""From bytes to events: any chunking gives the same, and only declared errors come out."""
+"""Tests of how the bytes of a watch response are split into lines and decoded into events."""
 
 import itertools
 
@@ -20,13 +20,13 @@ def read(pieces, max_line=1 << 20):
         return found
 
 
-def test_half_a_line_at_the_end_is_no_event():
+def test_incomplete_last_line_of_watch_stream_is_ignored():
     data = line("ADDED", {})
     assert read([data, data[:-1]]) == [("ADDED", {})]
 
 
 @pytest.mark.parametrize("pieces", [[b"x" * 101], [b"x" * 60, b"x" * 60], [b"x" * 101 + b"\n"]])
-def test_a_line_above_the_bound_is_garbled_also_before_its_end_comes(pieces):
+def test_line_longer_than_limit_raises_garbled_stream_even_without_newline(pieces):
     with pytest.raises(GarbledStream, match="longer than 100 bytes"):
         read(pieces, max_line=100)
 
@@ -45,11 +45,12 @@ def test_a_line_above_the_bound_is_garbled_also_before_its_end_comes(pieces):
         b"[" * 100_000,
     ],
 )
-def test_what_is_no_event_is_garbled_and_not_quoted(bad):
+def test_decode_event_rejects_invalid_line_without_quoting_its_content(bad):
     with pytest.raises(GarbledStream) as caught:
         decode_event(bad)
     assert "secret" not in str(caught.value)
-    assert caught.value.__context__ is None  # orjson's own error keeps the whole document
+    # orjson's exception must not be chained, because it holds the whole input line.
+    assert caught.value.__context__ is None
 
 
 json = st.recursive(
@@ -65,7 +66,7 @@ objects = st.dictionaries(st.text(), json, max_size=4)
     st.lists(st.integers(0, 4000), max_size=20),
     st.sampled_from([b"", b"\r\n", b"\n \n"]),
 )
-def test_any_chunking_gives_the_same_events(expected, cuts, between):
+def test_watch_stream_yields_identical_events_for_any_chunk_boundaries(expected, cuts, between):
     data = between.join([b"", *(line(kind, obj) for kind, obj in expected)])
     ends = sorted({min(cut, len(data)) for cut in cuts} | {0, len(data)})
     pieces = [data[a:b] for a, b in itertools.pairwise(ends)]

@@ -1,4 +1,4 @@
-"""A short way to call the sandbox's API server in tests."""
+"""A test client that calls the sandbox's API server in process, without sockets."""
 
 import random
 from pathlib import Path
@@ -23,14 +23,14 @@ APPLY = "application/apply-patch+yaml"
 
 
 class Client:
-    """Calls a server of its own, with its own clock."""
+    """A client that creates its own sandbox API server, which runs on a fake clock."""
 
     def __init__(self, **options):
         self.clock = FakeClock()
         self.server = ApiServer(self.clock, random.Random(5), **options)
 
     def install(self):
-        """Create our CRDs."""
+        """Create the operator's CRDs from deploy/crds."""
         for file in sorted((ROOT / "deploy" / "crds").glob("*.yaml")):
             for document in yaml.safe_load_all(file.read_text()):
                 self.ok("POST", CRDS, document)
@@ -48,7 +48,7 @@ class Client:
         return orjson.loads(answer.body)
 
     def refused(self, status, method, target, body=None, **more):
-        """Return the message of a call that is refused."""
+        """Assert that the request fails with `status`, and return the error message."""
         answer = self.call(method, target, body, **more)
         assert answer.status == status, (answer.status, answer.body)
         return orjson.loads(answer.body)["message"]
@@ -57,7 +57,10 @@ class Client:
         return self.ok("PATCH", target, body, content_type=MERGE)
 
     def watch(self, target, **headers):
-        """Open a watch; what is returned reads the events that there are, None after the end."""
+        """Open a watch, and return a function that reads the pending events.
+
+        That function returns None after the watch has ended.
+        """
         answer = self.call("GET", target, **headers)
         assert answer.stream is not None, answer.body
         stream = answer.stream

@@ -1,4 +1,4 @@
-"""The sandbox's API server keeps what it is given, for many at once, and lets go of it in order."""
+"""Tests of the sandbox's API server: concurrent writes, deletion, lists, watches and selectors."""
 
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
@@ -34,7 +34,7 @@ def client():
     return client
 
 
-# --- many at once ----------------------------------------------------------------------------
+# --- concurrent writes -----------------------------------------------------------------------
 
 
 def removal(_):
@@ -56,7 +56,7 @@ def annotation(number):
     ],
     ids=["create", "delete", "remove what was tested", "annotate"],
 )
-def test_of_many_calls_at_once_one_wins_where_only_one_can(client, call, expected):
+def test_concurrent_writes_succeed_exactly_once_unless_they_are_independent(client, call, expected):
     def send(number):
         method, path, body, content_type = call(number)
         return client.call(method, path, body, content_type=content_type).status
@@ -67,10 +67,10 @@ def test_of_many_calls_at_once_one_wins_where_only_one_can(client, call, expecte
         assert len(client.ok("GET", ANN)["metadata"]["annotations"]) == 16
 
 
-# --- ends ------------------------------------------------------------------------------------
+# --- deletion --------------------------------------------------------------------------------
 
 
-def test_a_crd_ends_with_its_objects_and_comes_again_without_them(client):
+def test_deleting_crd_waits_for_its_objects_and_recreated_crd_is_empty(client):
     client.patch(ANN, {"metadata": {"finalizers": ["a.b/c"]}})
     crd = client.ok("GET", CRD)
     client.ok("DELETE", CRD)
@@ -88,7 +88,7 @@ def test_a_crd_ends_with_its_objects_and_comes_again_without_them(client):
 # --- lists and watches -----------------------------------------------------------------------
 
 
-def test_pages_show_one_state_though_objects_come_and_go(client):
+def test_paginated_list_is_a_consistent_snapshot_despite_writes_between_pages(client):
     for name in "bcd":
         client.ok("POST", USERS, user(name))
     page = client.ok("GET", f"{USERS}?limit=2")
@@ -99,7 +99,7 @@ def test_pages_show_one_state_though_objects_come_and_go(client):
     assert names == ["ann", "b", "c", "d"]
 
 
-def test_a_deletion_is_told_with_the_last_state_and_a_version_of_its_own(client):
+def test_deleted_event_has_last_object_state_and_new_resource_version(client):
     read = client.watch(f"{USERS}?watch=1")
     (added,) = read()
     client.ok("DELETE", ANN)
@@ -110,7 +110,7 @@ def test_a_deletion_is_told_with_the_last_state_and_a_version_of_its_own(client)
     assert versions[0] < versions[1]
 
 
-def test_leaving_a_selection_is_a_deletion_and_entering_it_an_addition(client):
+def test_watch_sends_deleted_and_added_when_object_leaves_and_enters_label_selector(client):
     client.ok("PATCH", ANN, {"metadata": {"labels": {"team": "a"}}}, content_type=MERGE)
     read = client.watch(f"{USERS}?watch=1&labelSelector=team=a")
     assert [event["type"] for event in read()] == ["ADDED"]
@@ -121,7 +121,7 @@ def test_leaving_a_selection_is_a_deletion_and_entering_it_an_addition(client):
     assert left["object"]["metadata"]["labels"]["team"] == "a"
 
 
-def test_a_bookmark_comes_before_the_end_if_anything_happened(client):
+def test_watch_sends_bookmark_before_timeout_when_resource_version_advanced(client):
     read = client.watch(f"{USERS}?watch=1&timeoutSeconds=30&allowWatchBookmarks=1")
     read()
     client.ok("POST", "/api/v1/namespaces", {"metadata": {"name": "other"}})
@@ -133,7 +133,7 @@ def test_a_bookmark_comes_before_the_end_if_anything_happened(client):
     assert read() is None
 
 
-# --- languages -------------------------------------------------------------------------------
+# --- selectors and patterns ------------------------------------------------------------------
 
 
 @pytest.mark.parametrize(
@@ -152,7 +152,7 @@ def test_a_bookmark_comes_before_the_end_if_anything_happened(client):
         *((wrong, None) for wrong in ("a in b", "a in (b", "a,,b=", "a>x", "=a", "a ~ b")),
     ],
 )
-def test_label_selectors(selector, selected):
+def test_label_selector_matches_labels_and_rejects_invalid_syntax(selector, selected):
     if selected is None:
         with pytest.raises(StatusError):
             parse_labels(selector)
@@ -171,5 +171,5 @@ def test_label_selectors(selector, selected):
         ("^[]$]+$", "]$", True),
     ],
 )
-def test_patterns_are_those_of_go(pattern, text, found):
+def test_schema_patterns_follow_go_regexp_semantics(pattern, text, found):
     assert (go_pattern(pattern).search(text) is not None) == found

@@ -1,4 +1,4 @@
-"""What people do with kubectl works on both API servers."""
+"""Tests that common kubectl commands work on both the sandbox and a real API server."""
 
 import json
 import os
@@ -30,7 +30,7 @@ READY = {"type": "Ready", "status": "True", "reason": "Verified", "message": "m"
 
 @dataclass
 class Kubectl:
-    """kubectl, with a home of its own."""
+    """A wrapper that runs kubectl with a separate home directory and kubeconfig."""
 
     environment: dict[str, str]
     folder: Path
@@ -66,7 +66,7 @@ class Kubectl:
 
 @pytest.fixture
 def kubectl(crds, namespace, tmp_path):
-    """kubectl in a namespace of its own."""
+    """Return a kubectl wrapper whose default namespace is the test's own namespace."""
     config = crds.write_kubeconfig(crds.admin)
     shutil.copy(config, tmp_path / "config")
     path = os.environ["PATH"]
@@ -76,7 +76,7 @@ def kubectl(crds, namespace, tmp_path):
     return kubectl
 
 
-def test_get_shows_the_columns(kubectl):
+def test_kubectl_get_shows_printer_columns_of_lldap_user(kubectl):
     kubectl.apply("ann", "Ann")
     head, row = kubectl("get", "llu").splitlines()
     assert head.split() == ["NAME", "USERNAME", "EMAIL", "READY", "REASON", "AGE", "GROUPSREADY"]
@@ -88,14 +88,14 @@ def test_get_shows_the_columns(kubectl):
     assert "not found" in kubectl("get", "llu", "bob", fails=True)
 
 
-def test_get_in_chunks_gets_all(kubectl):
+def test_kubectl_get_with_chunk_size_returns_all_objects(kubectl):
     for name in "abcdefg":
         kubectl.apply(name, name)
     names = kubectl("get", "llu", "--chunk-size=2", "-o", "name").split()
     assert [name[-1] for name in names] == list("abcdefg")
 
 
-def test_get_watches(kubectl):
+def test_kubectl_get_watch_prints_existing_and_new_objects(kubectl):
     kubectl.apply("ann", "Ann")
     with kubectl.start("get", "llu", "-w", "-o", "name") as process:
         assert process.stdout.readline().endswith("/ann\n")
@@ -103,7 +103,7 @@ def test_get_watches(kubectl):
         assert process.stdout.readline().endswith("/bob\n")
 
 
-def test_apply_creates_and_writes_only_changes(kubectl):
+def test_kubectl_apply_updates_object_only_when_manifest_changed(kubectl):
     kubectl.apply("ann", "Ann")
     version = kubectl.read("ann", ".metadata.resourceVersion")
     kubectl.apply("ann", "Ann")
@@ -115,7 +115,7 @@ def test_apply_creates_and_writes_only_changes(kubectl):
     )
 
 
-def test_server_side_apply_conflicts_until_it_is_forced(kubectl):
+def test_server_side_apply_fails_on_field_conflict_unless_forced(kubectl):
     kubectl.apply("ann", "Ann", "--server-side")
     kubectl("patch", "llu", "ann", "--type=merge", "-p", '{"spec":{"displayName":"P"}}')
     told = kubectl.apply("ann", "Anna", "--server-side", fails=True)
@@ -125,19 +125,19 @@ def test_server_side_apply_conflicts_until_it_is_forced(kubectl):
     assert kubectl.read("ann", ".spec.displayName") == "Anna"
 
 
-def test_server_side_apply_takes_over_from_client_side(kubectl):
+def test_server_side_apply_takes_over_fields_from_client_side_apply_without_conflict(kubectl):
     kubectl.apply("ann", "Ann")
     for shown in ("Anna", "Ann"):
         kubectl.apply("ann", shown, "--server-side")
         assert kubectl.read("ann", ".spec.displayName") == shown
 
 
-def test_an_unknown_field_is_refused(kubectl):
+def test_kubectl_create_rejects_unknown_field(kubectl):
     text = USER.replace("NAME", "ann").replace("SHOWN", "A, bogus: 1")
     assert 'unknown field "spec.bogus"' in kubectl("create", "-f", "-", stdin=text, fails=True)
 
 
-def test_secrets_are_made_and_shown(kubectl):
+def test_kubectl_can_create_get_patch_and_delete_a_secret(kubectl):
     kubectl("create", "secret", "generic", "s", "--from-literal=password=x")
     row = kubectl("get", "secret").splitlines()[1]
     assert row.split()[:3] == ["s", "Opaque", "1"]
@@ -147,7 +147,7 @@ def test_secrets_are_made_and_shown(kubectl):
     kubectl("delete", "secret", "s")
 
 
-def test_edit_label_annotate_replace(kubectl):
+def test_kubectl_can_edit_label_annotate_and_replace_an_object(kubectl):
     kubectl.apply("ann", "Ann")
     editor = kubectl.folder / "editor.sh"
     edit = "s/displayName: Ann/displayName: Edited/"
@@ -164,7 +164,7 @@ def test_edit_label_annotate_replace(kubectl):
     assert kubectl.read("ann", ".spec.displayName") == "Replaced"
 
 
-def test_delete_waits_for_finalizers(kubectl):
+def test_kubectl_delete_waits_until_finalizers_are_removed(kubectl):
     kubectl.apply("ann", "Ann")
     kubectl("patch", "llu", "ann", "--type=merge", "-p", '{"metadata":{"finalizers":["a.b/c"]}}')
     with kubectl.start("delete", "llu", "ann") as deletion:
@@ -177,7 +177,7 @@ def test_delete_waits_for_finalizers(kubectl):
     kubectl("wait", "--for=delete", "llu/ann", "--timeout=5s")
 
 
-def test_wait_sees_a_condition_come(kubectl):
+def test_kubectl_wait_returns_when_ready_condition_becomes_true(kubectl):
     kubectl.apply("ann", "Ann")
     with kubectl.start("wait", "--for=condition=Ready", "llu/ann", "--timeout=20s") as waiting:
         condition = {**READY, "lastTransitionTime": "2026-01-01T00:00:00Z"}
@@ -187,7 +187,7 @@ def test_wait_sees_a_condition_come(kubectl):
     assert waiting.returncode == 0, errors
 
 
-def test_describe_shows_events(kubectl, admin):
+def test_kubectl_describe_shows_events_of_the_object(kubectl, admin):
     kubectl.apply("ann", "Ann")
     live = json.loads(kubectl("get", "llu", "ann", "-o", "json"))["metadata"]
     event = {
@@ -215,7 +215,7 @@ def test_describe_shows_events(kubectl, admin):
     assert "it is there now" in kubectl("events", "--for", "llu/ann")
 
 
-def test_what_there_is_can_be_asked(kubectl):
+def test_kubectl_explain_discovery_and_auth_commands_work(kubectl):
     assert "<[]Object>" in kubectl("explain", "llu.spec.attributes")
     assert "llas" in kubectl("api-resources", "--categories=lldap")
     for name in ("secrets", "namespaces", "events", "leases", "customresourcedefinitions"):
@@ -227,7 +227,7 @@ def test_what_there_is_can_be_asked(kubectl):
 
 
 @pytest.mark.sandbox
-def test_a_namespace_ends_with_all_that_is_in_it(kubectl):
+def test_kubectl_delete_removes_namespace_that_contains_objects(kubectl):
     kubectl("create", "namespace", "short-lived")
     kubectl.apply("ann", "Ann", "--namespace=short-lived")
     kubectl("delete", "namespace", "short-lived")

@@ -1,4 +1,4 @@
-"""The sandbox's API server and a real one say the same to the same random calls."""
+"""Tests that send the same requests to the sandbox and a real API server and compare responses."""
 
 import datetime
 import random
@@ -31,9 +31,11 @@ pytestmark = [pytest.mark.envtest, pytest.mark.slow]
 
 
 class Step(NamedTuple):
-    """One call. `<uid ann>` and the like in it stand for what each server gave the object ann.
+    """A request that is sent to both API servers.
 
-    `list` is the last list.
+    The path and body may contain placeholders. For example, `<uid ann>` is replaced by the uid
+    that each server gave the object ann. The name `list`, as in `<continue list>`, refers to the
+    metadata of the last list response.
     """
 
     method: str
@@ -43,11 +45,12 @@ class Step(NamedTuple):
 
 
 class Twin:
-    """One of the two servers: sends, and remembers what it last saw of each object."""
+    """A client for one of the two compared servers, which remembers each object's last metadata."""
 
     def __init__(self):
         self.seen = {}
-        self.names = {}  # uids and resourceVersions → in which order they came
+        # Maps each uid and resourceVersion to a name that is numbered by first appearance.
+        self.names = {}
 
     def send(self, step):
         path, body = (self._fill(part) for part in (step.path, orjson.dumps(step.body).decode()))
@@ -57,7 +60,9 @@ class Twin:
         status, text, warning = self.call(step.method, path, body, headers)
         parsed = orjson.loads(text) if text.startswith(b"{") else text.decode()
         self._remember(parsed)
-        if "items" in parsed:  # a real server writes for itself too: a list may be newer
+        # A real API server also writes objects of its own, which advance a list's
+        # resourceVersion. Compare only whether the list has the version that was requested.
+        if "items" in parsed:
             listed = parsed["metadata"]
             asked = path.endswith(f"resourceVersion={listed['resourceVersion']}")
             listed["resourceVersion"] = "as asked" if asked else "the latest"
@@ -81,12 +86,12 @@ class Twin:
             self._remember(each)
 
     def _plain(self, value, key=""):
-        """Replace what differs by nature: times, and uids and versions by their order."""
+        """Normalize values that differ between servers, such as times, uids and versions."""
         if isinstance(value, dict):
             return {name: self._plain(each, name) for name, each in value.items()}
         if isinstance(value, list):
             plain = [self._plain(each, key) for each in value]
-            # The server walks the fields of an object in no order.
+            # The real API server returns managedFields and causes in no fixed order.
             return sorted(plain, key=_text) if key in {"managedFields", "causes"} else plain
         if not isinstance(value, str):
             return value
@@ -110,7 +115,7 @@ def _text(value):
 
 
 class RealTwin(Twin):
-    """A real API server."""
+    """A client for the real API server."""
 
     def __init__(self, url, session):
         super().__init__()
@@ -127,7 +132,7 @@ class RealTwin(Twin):
 
 
 class SandboxTwin(Twin):
-    """The sandbox's, in process, where it is as late as at the real one."""
+    """A client for an in-process sandbox API server whose clock follows the real server's."""
 
     def __init__(self, real):
         super().__init__()
@@ -141,7 +146,7 @@ class SandboxTwin(Twin):
 
 
 class Steps:
-    """Random calls that touch few objects in many ways."""
+    """An endless sequence of random valid and invalid requests for three LldapUsers."""
 
     def __init__(self, source, namespace):
         self._random = source
@@ -246,7 +251,8 @@ class Steps:
         if self._maybe(0.8):
             metadata["resourceVersion"] = f"<resourceVersion {name}>"
         subresource = self._one("", "", "", "/status")
-        # A body that is not even of the right types is not looked at for who owns its fields.
+        # The real API server does not track field ownership for a body with wrongly typed values.
+        # So put such values only in the part that this request writes, where they are rejected.
         spec = self._spec(whole=True, wrong=() if subresource else (1,))
         body = self._object(name, metadata=metadata, spec=spec)
         if self._maybe(0.3):
@@ -287,7 +293,10 @@ class Steps:
         return Step("PATCH", self._path(name, self._options()), operations, JSON_PATCH)
 
     def _applied_metadata(self, name, *, whole):
-        """Empty maps and nulls in metadata leave traces that nobody can see: not sent."""
+        """Return random metadata for a server-side apply, without null or empty values.
+
+        On a real API server, such values leave state behind that no response shows.
+        """
         metadata = self._metadata(name, whole=whole)
         return {key: value for key, value in metadata.items() if value not in (None, {}, [])}
 
@@ -296,7 +305,8 @@ class Steps:
         metadata = self._applied_metadata(name, whole=self._maybe(0.7))
         body = self._object(name, metadata=metadata)
         if self._maybe(0.9):
-            # Of two such faults the server tells one or both, as chance has it.
+            # Send no wrongly typed email. If a body has two type errors, the real API server
+            # reports one or both at random.
             body["spec"] = self._spec(whole=self._maybe(0.7), wrong=())
         path = self._path(name, self._options(apply=True))
         return Step("PATCH", path, body, APPLY)
@@ -367,7 +377,10 @@ class Steps:
 
 @pytest.fixture
 def compare(crds, namespace):
-    """Send steps to both servers; the statuses of their answers, which are the same."""
+    """Yield a function that sends requests to both servers and returns the status codes.
+
+    The function asserts that both servers give the same response to each request.
+    """
     with crds.session(crds.admin) as session:
         real = RealTwin(crds.url, session)
         real.time = datetime.datetime.now(datetime.UTC)
@@ -383,15 +396,15 @@ def compare(crds, namespace):
 
 
 @pytest.mark.parametrize("seed", range(4))
-def test_random_calls_get_the_answers_of_a_real_server(seed, compare, namespace):
+def test_sandbox_responds_like_real_api_server_to_random_requests(seed, compare, namespace):
     assert {200, 201, 422} <= set(compare(islice(Steps(random.Random(seed), namespace), STEPS)))
 
 
-def test_a_group_of_the_api_is_described_alike(compare):
+def test_api_group_discovery_matches_real_api_server(compare):
     assert compare([Step("GET", f"/apis/{name}") for name in (GROUP, "no.such")]) == [200, 404]
 
 
-def test_a_second_deletion_replaces_the_propagation_policy_of_the_first(compare, namespace):
+def test_second_delete_replaces_propagation_policy_of_first_delete(compare, namespace):
     users = f"{KINDS}/namespaces/{namespace}/lldapusers"
     policies = ("Foreground", None, "Orphan", "Orphan", "Background", None)
     deletions = [Step("DELETE", f"{users}/ann", {"propagationPolicy": each}) for each in policies]
@@ -428,7 +441,7 @@ SPECS = {
 
 
 @pytest.mark.parametrize("kind", SPECS)
-def test_maps_and_the_rules_about_access_are_judged_alike(kind, compare, namespace):
+def test_sandbox_validates_spec_of_each_kind_like_real_api_server(kind, compare, namespace):
     path = f"{KINDS}/namespaces/{namespace}/{kind.lower()}s"
     steps = []
     for number, spec in enumerate(SPECS[kind]):

@@ -1,4 +1,4 @@
-"""A watch with `sendInitialEvents` gets the same answers from the sandbox and a real API server."""
+"""Tests that the sandbox and a real API server handle `sendInitialEvents` in the same way."""
 
 import orjson
 import pytest
@@ -17,7 +17,10 @@ AS_KUBECTL = {
 
 @pytest.fixture
 def watch(crds, admin, namespace):
-    """Starts a watch while ann exists, creates bob, and returns the events up to his."""
+    """Create the LldapUser ann, and return a function that runs a watch.
+
+    The function opens the watch, creates bob, and returns all events up to and including bob's.
+    """
 
     def create(name):
         assert admin.create(LLDAP_USER, manifest(LLDAP_USER, Key(namespace, name), PROBE)).ok
@@ -37,7 +40,7 @@ def watch(crds, admin, namespace):
         return seen
 
     create("ann")
-    # A list returns when the real server's cache has caught up.
+    # This list blocks until the real API server's watch cache contains ann.
     assert admin.call("GET", collection(LLDAP_USER, namespace)).ok
     return events
 
@@ -54,13 +57,13 @@ def watch(crds, admin, namespace):
     ],
     ids=str,
 )
-def test_a_bookmark_parts_the_present_state_from_later_changes(watch, options, expected):
+def test_watch_sends_bookmark_between_initial_events_and_later_changes(watch, options, expected):
     events = watch(**options)
     assert [each["object"]["metadata"].get("name", each["type"]) for each in events] == expected
 
 
 @pytest.mark.parametrize("form", ["", ";as=PartialObjectMetadata;v=v1;g=meta.k8s.io"])
-def test_the_bookmark_has_the_annotation_and_the_form_of_the_objects(watch, form):
+def test_bookmark_has_initial_events_end_annotation_and_kind_of_watched_objects(watch, form):
     ann, end, bob = (each["object"] for each in watch(f"application/json{form}"))
     assert end["metadata"]["annotations"] == {"k8s.io/initial-events-end": "true"}
     assert (end["apiVersion"], end["kind"]) == (ann["apiVersion"], ann["kind"])
@@ -69,7 +72,7 @@ def test_the_bookmark_has_the_annotation_and_the_form_of_the_objects(watch, form
 
 
 @pytest.mark.parametrize("left_out", ["sendInitialEvents", "resourceVersionMatch"])
-def test_each_of_the_two_options_needs_the_other(watch, left_out):
+def test_send_initial_events_and_resource_version_match_require_each_other(watch, left_out):
     (status,) = watch(**{left_out: None})
     (cause,) = status["details"]["causes"]
     assert (status["code"], cause["field"]) == (422, "resourceVersionMatch")

@@ -1,4 +1,4 @@
-"""`lldap-operator-sandbox`: two servers, addresses on the screen, a clean end."""
+"""Tests of the `lldap-operator-sandbox` command, which starts a fake API server and lldap."""
 
 import os
 import signal
@@ -74,7 +74,7 @@ def sandbox(folder, *arguments):
             process.kill()
 
 
-def test_both_servers_say_where_they_are_and_end_cleanly(tmp_path):
+def test_sandbox_prints_urls_of_both_servers_and_exits_cleanly_on_sigterm(tmp_path):
     kubeconfig = tmp_path / "kubeconfig"
     with sandbox(tmp_path, "--kubeconfig", str(kubeconfig)) as both:
         both.wait_started()
@@ -91,11 +91,12 @@ def test_both_servers_say_where_they_are_and_end_cleanly(tmp_path):
         )
         assert answer.status_code == 200
         assert both.stop() == 0
-    assert not password.exists()  # its folder was a temporary one
+    # Without --folder, the password file is in a temporary folder that is removed on exit.
+    assert not password.exists()
 
 
 @pytest.mark.parametrize(("what", "other"), [("api-server", "lldap"), ("lldap", "API server")])
-def test_one_server_alone_on_a_port_of_ones_choice(tmp_path, what, other):
+def test_sandbox_starts_only_the_named_server_on_the_given_port(tmp_path, what, other):
     with socket.socket() as probe:
         probe.bind(("127.0.0.1", 0))
         port = probe.getsockname()[1]
@@ -106,7 +107,7 @@ def test_one_server_alone_on_a_port_of_ones_choice(tmp_path, what, other):
         assert one.stop(signal.SIGINT) == 0
 
 
-def test_a_folder_keeps_what_the_api_server_holds(tmp_path):
+def test_folder_option_preserves_api_server_objects_across_restart(tmp_path):
     for found in (404, 200):
         with sandbox(tmp_path, "api-server", "--folder", str(tmp_path / "state")) as server:
             server.wait_started()
@@ -118,7 +119,7 @@ def test_a_folder_keeps_what_the_api_server_holds(tmp_path):
 
 
 @pytest.mark.parametrize("what", ["api-server", "lldap"])
-def test_a_port_that_is_taken_is_an_error_for_people(tmp_path, what):
+def test_sandbox_prints_error_without_traceback_when_port_is_in_use(tmp_path, what):
     with socket.create_server(("127.0.0.1", 0)) as taken:
         port = taken.getsockname()[1]
         with sandbox(tmp_path, what, f"--{what}-port={port}") as server:
@@ -129,7 +130,7 @@ def test_a_port_that_is_taken_is_an_error_for_people(tmp_path, what):
     assert "Traceback" not in said
 
 
-def test_help_and_version(capsys):
+def test_help_and_version_flags_print_their_text_and_exit_zero(capsys):
     for flag, expected in (("--help", "everything"), ("--version", VERSION)):
         with pytest.raises(SystemExit, match="0"):
             main([flag])

@@ -1,4 +1,4 @@
-"""The control plane that tests use leaves nothing behind, however it ends."""
+"""Tests that ControlPlane cleans up its processes and files after a kill or a failed start."""
 
 import signal
 import subprocess
@@ -15,7 +15,7 @@ from tests.support.system import running_commands
 
 @pytest.mark.envtest
 @pytest.mark.slow
-def test_nothing_is_left_behind_by_a_process_that_is_killed():
+def test_control_plane_servers_and_folder_are_removed_when_parent_process_is_killed():
     code = """
         import os, sys
         from pathlib import Path
@@ -45,7 +45,7 @@ def test_nothing_is_left_behind_by_a_process_that_is_killed():
         ("echo still waiting\nexec sleep 600", r"apiserver was not ready after 0.3 s\nstill wait"),
     ],
 )
-def test_a_server_that_does_not_start_is_an_error_with_its_last_words(tmp_path, script, says):
+def test_start_error_includes_server_output_when_server_fails_to_start(tmp_path, script, says):
     for program in ("etcd", "kube-apiserver"):
         (tmp_path / program).write_text(f"#!/bin/sh\n{script}\n")
         (tmp_path / program).chmod(0o755)

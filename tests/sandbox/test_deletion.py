@@ -1,4 +1,4 @@
-"""Namespaces and CRDs end while clients go on writing."""
+"""Tests that the sandbox finishes deleting a namespace or CRD despite concurrent client writes."""
 
 import pytest
 
@@ -14,7 +14,9 @@ from tests.support.kubebed import ApiServerBed
         ("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", LLDAP_USER.crd_name),
     ],
 )
-def test_a_deletion_ends_although_a_client_deletes_the_content_first(collection, name, monkeypatch):
+def test_namespace_or_crd_deletion_completes_when_client_deletes_its_objects_first(
+    collection, name, monkeypatch
+):
     bed, delete = ApiServerBed(), Deletion.delete
     bed.create("alice")
     bed.admin.delete(f"{collection}/{name}")

@@ -1,4 +1,4 @@
-"""`make demo`: it works, it cleans up however it ends, and it says why it did not work."""
+"""Tests of `make demo`: its output, its cleanup after any kind of exit, and its error report."""
 
 import os
 import re
@@ -23,7 +23,7 @@ SECONDS = 110.0
 
 
 class Running:
-    """The demo as a process, with what it says in a file."""
+    """A running demo process whose output is written to a file."""
 
     def __init__(self, process, out, temporary):
         self.process = process
@@ -47,7 +47,10 @@ class Running:
         return match[1]
 
     def assert_nothing_is_left(self):
-        """No folder; nor a process that knows it: the operator's command line names it."""
+        """Wait until the demo's temporary files and its operator process are gone.
+
+        The operator is found by its command line, which contains the temporary folder's path.
+        """
         deadline = time.monotonic() + SECONDS
         while left := [*self.temporary.iterdir(), *processes_of(str(self.temporary))]:
             assert time.monotonic() < deadline, left
@@ -55,7 +58,7 @@ class Running:
 
 
 def processes_of(word):
-    """Command lines that have `word` in them."""
+    """Return the pid and command line of each process whose command line contains `word`."""
     return [f"{pid} {command}" for pid, command in running_commands().items() if word in command]
 
 
@@ -100,7 +103,7 @@ def assert_shown(text):
 
 
 @pytest.mark.slow
-def test_it_ends_with_a_person_who_can_log_in_and_leaves_nothing_behind(tmp_path):
+def test_demo_shows_successful_logins_and_cleans_up_on_exit(tmp_path):
     with demo(tmp_path) as running:
         assert running.process.wait(SECONDS) == 0, running.text
         assert_shown(running.text)
@@ -109,7 +112,7 @@ def test_it_ends_with_a_person_who_can_log_in_and_leaves_nothing_behind(tmp_path
 
 @pytest.mark.slow
 @pytest.mark.skipif(not KUBECTL, reason=NO_KUBECTL)
-def test_keep_leaves_all_running_until_ctrl_c_and_says_what_to_try(tmp_path):
+def test_demo_with_keep_runs_until_ctrl_c_and_suggests_working_commands(tmp_path):
     (tmp_path / "bin").mkdir()
     (tmp_path / "bin" / "kubectl").symlink_to(KUBECTL)
     with demo(tmp_path, KEEP="1") as running:
@@ -154,7 +157,7 @@ def said_by(command, environ):
     ("said", "number"),
     [("an API server starts", signal.SIGINT), ("are applied", signal.SIGTERM)],
 )
-def test_an_interruption_stops_and_removes_everything(tmp_path, said, number):
+def test_demo_stops_processes_and_removes_files_on_sigint_or_sigterm(tmp_path, said, number):
     with demo(tmp_path) as running:
         running.wait_said(said)
         running.process.send_signal(number)
@@ -165,7 +168,7 @@ def test_an_interruption_stops_and_removes_everything(tmp_path, said, number):
 
 
 @pytest.mark.slow
-def test_a_demo_that_is_killed_takes_the_operator_with_it(tmp_path):
+def test_operator_process_exits_when_demo_is_killed(tmp_path):
     with demo(tmp_path, KEEP="1") as running:
         running.wait_said("All of it runs until Ctrl-C")
         assert processes_of("operator.kubeconfig")
@@ -185,11 +188,12 @@ sys.exit(demo.main())
 
 
 @pytest.mark.slow
-def test_a_failure_says_what_is_not_ready_and_the_operators_last_words(tmp_path):
+def test_failed_demo_prints_unready_objects_and_operator_log(tmp_path):
     examples = tmp_path / "examples"
     examples.mkdir()
     user = (ROOT / "docs/examples/first-password.yaml").read_text()
-    (examples / "user.yaml").write_text(user)  # and no schema of its attribute
+    # The user never becomes Ready, because the LldapAttributeSchema that it needs is left out.
+    (examples / "user.yaml").write_text(user)
     temporary = tmp_path / "tmp"
     temporary.mkdir()
     done = subprocess.run(
@@ -216,7 +220,7 @@ def test_a_failure_says_what_is_not_ready_and_the_operators_last_words(tmp_path)
 # --- parts -----------------------------------------------------------------------------------
 
 
-def test_a_table_is_printed_as_kubectl_prints_it():
+def test_table_is_formatted_like_kubectl_output():
     answer = {
         "columnDefinitions": [
             {"name": "Name"},
@@ -229,7 +233,6 @@ def test_a_table_is_printed_as_kubectl_prints_it():
         ],
     }
     assert table(answer) == (
-        "NAMESPACE   NAME     READY\n"  # as kubectl: three blanks between columns
-        "team-a      alice    True\n"
-        "b           robert"
+        # kubectl puts three spaces between columns.
+        "NAMESPACE   NAME     READY\nteam-a      alice    True\nb           robert"
     )

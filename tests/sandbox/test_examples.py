@@ -1,4 +1,4 @@
-"""The examples of the docs work, applied and deleted in any order, and touch nothing else."""
+"""Tests that the manifests in docs/examples can be applied and deleted in any order."""
 
 import base64
 import random
@@ -13,7 +13,8 @@ from tests.support.bed import Bed
 from tests.support.examples import FOLDER, OPERATOR_NAMESPACE, documents, path_of
 
 SAMPLES = 15
-SECONDS = 1300  # two resyncs
+# This is long enough for two periodic resyncs.
+SECONDS = 1300
 
 
 def bed_of_examples(seed=1):
@@ -58,7 +59,10 @@ def gone(bed, document):
 
 
 def everything(bed):
-    """All users, groups and attributes in lldap, but for when they were touched and the mark."""
+    """Return all accounts, groups and attributes in lldap, for a comparison.
+
+    Modification dates and the schemas of the operator's own attributes are left out.
+    """
     state = bed.lldap.snapshot()
     return [
         (
@@ -77,7 +81,7 @@ def everything(bed):
     ]
 
 
-def test_there_is_an_example_of_each_kind():
+def test_example_manifests_cover_every_kind():
     assert {d["kind"] for d in documents()} == {"Secret", *(kind.kind for kind in KINDS)}
     assert {path.name for path in FOLDER.glob("*.yaml")} == {
         "attribute-schema.yaml",
@@ -91,7 +95,7 @@ def test_there_is_an_example_of_each_kind():
 
 
 @pytest.mark.parametrize("seed", range(SAMPLES))
-def test_the_examples_work_in_any_order_and_leave_nothing_behind(seed):
+def test_examples_applied_and_deleted_in_any_order_leave_lldap_unchanged(seed):
     chance = random.Random(seed)
     bed = bed_of_examples(seed)
     before = everything(bed)
@@ -111,13 +115,14 @@ def test_the_examples_work_in_any_order_and_leave_nothing_behind(seed):
         bed.run(chance.choice([0, 0, 1, 30]))
     bed.run(120)
     left = [document["metadata"]["name"] for document in wanted if not gone(bed, document)]
-    assert left == ["default--lldap-password-manager"]  # the operator creates it again
+    # The operator recreates the LldapGroup of this built-in lldap group.
+    assert left == ["default--lldap-password-manager"]
     assert everything(bed) == before
     virtual = bed.admin.get("/apis/lldap-operator.lukidoescode.com/v1alpha1/lldapgroups")["items"]
     assert len(virtual) == 3
 
 
-def test_the_examples_are_ready_at_once_and_nothing_is_written_a_second_time():
+def test_reapplying_ready_examples_causes_no_operator_writes():
     bed = bed_of_examples()
     for document in documents():
         apply(bed, document)
@@ -133,7 +138,7 @@ def test_the_examples_are_ready_at_once_and_nothing_is_written_a_second_time():
 
 
 @pytest.mark.parametrize("without", ["attribute-schema.yaml", "user.yaml", "group.yaml"])
-def test_what_is_missing_is_named_and_comes_by_itself(without):
+def test_examples_become_ready_after_missing_dependency_is_applied(without):
     bed = bed_of_examples()
     missing = list(yaml.safe_load_all((FOLDER / without).read_text()))
     paths = {path_of(document) for document in missing}

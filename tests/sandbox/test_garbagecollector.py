@@ -1,4 +1,4 @@
-"""The sandbox treats owners and dependents as a real API server and garbage collector do."""
+"""Tests that the sandbox handles ownerReferences like a real API server and garbage collector."""
 
 import random
 import time
@@ -18,7 +18,11 @@ REAL = [pytest.mark.envtest, pytest.mark.slow]
 
 
 class Leases:
-    """Objects of a kind that both servers have, and that no shipped policy is about."""
+    """A helper that creates Leases as owners and dependents.
+
+    Leases are used because both API servers have them, and no admission policy in deploy/ applies
+    to them.
+    """
 
     def __init__(self, namespace):
         self.namespace = namespace
@@ -47,7 +51,7 @@ class Leases:
         self.call("admin", "DELETE", f"{self.path}/{name}", {"propagationPolicy": policy})
 
     def state(self):
-        """By name: its owners, and the finalizers that it waits for."""
+        """Map each Lease's name to its owners and, if it is being deleted, its finalizers."""
         listed = (each["metadata"] for each in self.call("admin", "GET", self.path)["items"])
         return {
             each["name"]: (
@@ -58,7 +62,7 @@ class Leases:
         }
 
     def role(self, *rights):
-        """Each right is a verb and a resource."""
+        """Return a Role with the given permissions, each written like "get leases"."""
         rules = [
             {"apiGroups": ["coordination.k8s.io"], "resources": [resource], "verbs": [verb]}
             for verb, resource in map(str.split, rights)
@@ -106,7 +110,11 @@ class RealLeases(Leases):
         return self._apis[who].call(method, path, body, content_type=content_type).body
 
     def expect(self, state):
-        """It comes to that, and is still so when later garbage has gone."""
+        """Wait until the Leases reach `state`, and check that the state is stable.
+
+        To give the garbage collector time for further changes, create a Lease whose owner does
+        not exist, and wait until that Lease has been collected.
+        """
         self._wait_for(state)
         self.create("garbage", ["nobody"])
         self._wait_for(state)
@@ -141,7 +149,9 @@ WAITS = ["foregroundDeletion"]
         ("Orphan", True, {"b": ([], []), "c": (["b"], [])}),
     ],
 )
-def test_a_deletion_propagates_by_its_policy(leases, policy, blocks, left):
+def test_deleting_owner_deletes_or_orphans_dependents_according_to_propagation_policy(
+    leases, policy, blocks, left
+):
     leases.create("a")
     leases.create("b", "a", blocks=blocks)
     leases.create("c", "b", blocks=blocks, held=True)
@@ -151,7 +161,7 @@ def test_a_deletion_propagates_by_its_policy(leases, policy, blocks, left):
     leases.expect(left if policy == "Orphan" else {})
 
 
-def test_a_dependent_stays_while_one_owner_does_and_a_namesake_is_no_owner(leases):
+def test_dependent_is_kept_only_while_an_owner_with_matching_uid_exists(leases):
     leases.create("a")
     leases.create("b", held=True)
     leases.create("c", "ab")
@@ -165,7 +175,7 @@ def test_a_dependent_stays_while_one_owner_does_and_a_namesake_is_no_owner(lease
 @pytest.mark.envtest
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(6))
-def test_random_trees_are_collected_alike(real, seed):
+def test_sandbox_collects_random_owner_trees_like_real_garbage_collector(real, seed):
     source, sandbox, names = random.Random(seed), SandboxLeases(seed), "abcdefgh"
     for number, name in enumerate(names):
         owner, held = source.sample(names[:number], min(number, 1)), source.random() < 0.4
@@ -180,7 +190,7 @@ def test_random_trees_are_collected_alike(real, seed):
         real.expect(sandbox.collected())
 
 
-def test_the_seed_decides_in_which_order_dependents_go():
+def test_random_seed_determines_deletion_order_of_dependents():
     def order(seed):
         leases, gone = SandboxLeases(seed), ""
         leases.client.server.garbage_collector.writes_per_step = 1
@@ -200,7 +210,7 @@ def test_the_seed_decides_in_which_order_dependents_go():
 
 
 @pytest.mark.parametrize("right", ["get leases", "delete leases", "update leases/finalizers"])
-def test_owner_references_take_the_rights_that_they_amount_to(leases, right):
+def test_changing_owner_references_requires_delete_or_finalizers_permission(leases, right):
     leases.grant("create leases", "patch leases", right)
     leases.create("a")
     assert leases.create("b", "a", blocks=False, who="operator") == ""

@@ -1,4 +1,4 @@
-"""What of the sandbox's lldap no recording shows: dates, and how long a token is good."""
+"""Tests of the sandbox's lldap that the recordings do not cover, such as token expiry."""
 
 from tests.support.clock import FakeClock
 from tests.support.lldap_session import log_in, new_lldap
@@ -6,7 +6,7 @@ from tests.support.lldap_session import log_in, new_lldap
 DATES = ("creation_date", "modified_date", "password_modified_date")
 
 
-def test_dates_grow_even_when_the_clock_stands_still():
+def test_modification_dates_increase_even_when_clock_is_frozen():
     admin = log_in(new_lldap())
     admin.create_user("alice")
     created = admin.attributes("alice")
@@ -21,7 +21,7 @@ def test_dates_grow_even_when_the_clock_stands_still():
     assert registered["password_modified_date"] > changed["modified_date"]
 
 
-def test_whole_seconds_hide_a_registration_in_the_second_of_the_creation():
+def test_whole_seconds_option_truncates_password_modified_date_to_the_second():
     clock = FakeClock()
     admin = log_in(new_lldap(clock, whole_seconds=True))
     uuid = admin.create_user("alice")["uuid"]
@@ -36,7 +36,7 @@ def test_whole_seconds_hide_a_registration_in_the_second_of_the_creation():
     assert admin.attributes("alice")["password_modified_date"] == ["2030-01-01T00:00:01+00:00"]
 
 
-def test_a_failed_update_changes_nothing():
+def test_rejected_user_update_leaves_all_attributes_unchanged():
     admin = log_in(new_lldap())
     admin.create_user("alice", displayName="A")
     admin.create_user("bob")
@@ -50,7 +50,7 @@ def test_a_failed_update_changes_nothing():
         assert admin.attributes("alice") == before
 
 
-def test_a_token_is_good_for_a_day_and_keeps_its_rights():
+def test_token_keeps_admin_privileges_after_group_removal_and_expires_after_a_day():
     clock = FakeClock()
     lldap = new_lldap(clock)
     admin = log_in(lldap)
@@ -63,7 +63,7 @@ def test_a_token_is_good_for_a_day_and_keeps_its_rights():
     assert (answer.status, answer.body) == (401, b"Expired JWT")
 
 
-def test_a_new_installation_has_other_uuids_and_knows_no_old_token():
+def test_reinstalling_lldap_changes_group_uuids_and_invalidates_old_tokens():
     clock = FakeClock()
     lldap = new_lldap(clock)
     admin = log_in(lldap)

@@ -1,17 +1,17 @@
-"""The calls that were recorded on a real lldap get the recorded answers.
+"""A test that replays requests recorded from a real lldap against the sandbox's lldap.
 
-What may differ, and how it is compared:
+The responses must equal the recorded responses, with these exceptions:
 
-- dates and uuids: each recorded one stands for one of the sandbox, in the same order of time
-  (dates), and uuids are derived from name and creation date on both sides;
-- tokens and `server_data`, which the recording replaced: any text;
-- OPAQUE messages: the same length. The recorded uploads fit the recorded server's keys only, so
-  uploads and proofs are made anew by a real client for the password that the case is about, and
-  `password_matches` is compared with that client's verdict;
-- the wording of GraphQL's own syntax and validation errors: their number and place;
-- the wording of complaints about a malformed body: the status;
-- what a failed alias leaves undone: lldap had carried out the alias after the failed one once
-  (user m3) where the sandbox never does, so the replay carries it out by itself.
+- Each recorded date or uuid must correspond to exactly one value in the sandbox, and the dates
+  must be in the same order. Both servers derive a uuid from the name and the creation date.
+- Tokens and `server_data` are placeholders in the recording, so any non-empty text matches.
+- OPAQUE messages need only have the same length. The recorded messages fit only the recorded
+  server's keys, so a real client creates new ones for the password of each case. The recorded
+  `password_matches` is compared with that client's result.
+- For GraphQL syntax and validation errors, only their number and locations are compared.
+- For a malformed request body, only the HTTP status is compared.
+- In one recorded batch, lldap ran a mutation (creating the user m3) that came after a failed
+  mutation. The sandbox stops at the failure, so the replay creates m3 in a separate request.
 """
 
 import base64
@@ -48,7 +48,7 @@ UUID = re.compile(r"[0-9a-f]{8}-[0-9a-f]{4}-3[0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12
 
 
 class Replay:
-    """Sends the recorded calls to one sandbox, in order."""
+    """A client that sends recorded requests to a sandbox lldap, with fresh tokens and keys."""
 
     def __init__(self):
         self.lldap = new_lldap(FakeClock())
@@ -97,7 +97,7 @@ class Replay:
         return body
 
     def learn(self, recorded, answer):
-        """Keep what later calls need."""
+        """Store the tokens and OPAQUE state that later requests need, and create the user m3."""
         case = recorded["case"]
         if case in {"login ok", "alice logs in"}:
             found = json.loads(answer.body)
@@ -122,7 +122,7 @@ class Replay:
 
 
 class Comparison:
-    """Compares answers; a volatile value of the recording stands for one of the sandbox."""
+    """A comparison of recorded and sandbox responses that maps dates and uuids one to one."""
 
     def __init__(self):
         self.there = {}
@@ -181,7 +181,7 @@ def answered():
     return answers, verdicts
 
 
-def test_all_recorded_calls_get_the_recorded_answers():
+def test_sandbox_lldap_reproduces_responses_recorded_from_real_lldap():
     answers, verdicts = answered()
     comparison = Comparison()
     found = {

@@ -1,4 +1,4 @@
-"""The server's side of version 0.7 answers to the byte what opaque-ke 0.7.0 answered."""
+"""Tests that the sandbox's OPAQUE server returns the same bytes as the opaque-ke 0.7.0 crate."""
 
 import pytest
 
@@ -17,7 +17,7 @@ def server_of(vector, *randomness):
 
 
 @each_vector
-def test_registration_response_is_that_of_the_real_crate(vector):
+def test_registration_response_matches_vectors_recorded_from_opaque_ke(vector):
     recorded = vector.registration
     server = server_of(vector)
 
@@ -26,7 +26,7 @@ def test_registration_response_is_that_of_the_real_crate(vector):
 
 
 @each_vector
-def test_credential_response_and_finalization_are_those_of_the_real_crate(vector):
+def test_login_response_and_finalization_match_vectors_recorded_from_opaque_ke(vector):
     recorded = vector.login
     server = server_of(vector, recorded["server_random_bytes"])
 

@@ -1,4 +1,4 @@
-"""The benchmarks do the whole job, and count what is there. None of these measures time."""
+"""Tests that the benchmarks run and report their results correctly. No test checks speed."""
 
 import shutil
 from contextlib import nullcontext
@@ -15,7 +15,7 @@ from benchmarks.results import Kept, Run
 from tests.support.system import needs_linux
 
 
-def test_runs_of_one_contestant_become_the_median_of_each_value():
+def test_medians_merges_repeated_benchmark_runs_into_their_median():
     runs = [Run("s", "operator", 10, {"a": value}) for value in (3.0, 1.0, 2.0)]
     other = Run("s", "floor", 10, {"a": 9.0, "b": 1.0})
     assert results.medians([*runs, other]) == [Run("s", "operator", 10, {"a": 2.0}), other]
@@ -30,7 +30,7 @@ RUNS = [
 ]
 
 
-def test_the_output_says_which_targets_are_met():
+def test_target_table_shows_whether_each_performance_target_is_met():
     lines = list(page.target_table(RUNS))
     assert "| new users | memory against kopf | not measured | at most 1.3 | |" in lines
     assert [line for line in lines if line.endswith(("yes |", "no** |"))] == [
@@ -40,7 +40,7 @@ def test_the_output_says_which_targets_are_met():
     ]
 
 
-def test_each_figure_goes_into_one_page_and_replaces_the_former_one(tmp_path):
+def test_write_pages_puts_each_result_on_a_single_page_and_removes_old_results(tmp_path):
     files = [tmp_path / name for name in ("performance.md", "benchmarks.md")]
     for each in files:
         shutil.copy(ROOT / "docs" / each.name, each)
@@ -58,7 +58,7 @@ def test_each_figure_goes_into_one_page_and_replaces_the_former_one(tmp_path):
     assert full[1] - empty[1] == {"| new users: kopf | 1,000 | 11 | 5 |  |  |"}
 
 
-def test_a_failed_or_repeated_step_loses_no_other_result(monkeypatch, tmp_path):
+def test_measure_keeps_other_results_when_a_benchmark_fails_or_is_repeated(monkeypatch, tmp_path):
     monkeypatch.setattr(cli, "bed", lambda: nullcontext(SimpleNamespace(versions=dict)))
     monkeypatch.setattr(results, "machine", dict)
     file = tmp_path / "kept.json"
@@ -79,8 +79,8 @@ def test_a_failed_or_repeated_step_loses_no_other_result(monkeypatch, tmp_path):
 
 @pytest.mark.slow
 @pytest.mark.envtest
-@needs_linux  # for /proc
-def test_the_operator_finds_nothing_to_write_for_seeded_users(monkeypatch):
+@needs_linux  # The benchmark reads /proc.
+def test_restart_benchmark_makes_no_api_updates_for_seeded_users(monkeypatch):
     monkeypatch.delenv(LLDAP_URL, raising=False)
     with bed() as servers:
         runs = list(growth.restart(servers, 20))
@@ -90,8 +90,8 @@ def test_the_operator_finds_nothing_to_write_for_seeded_users(monkeypatch):
 @pytest.mark.slow
 @pytest.mark.envtest
 @pytest.mark.parametrize("contestant", ["operator", "bare calls"])
-@needs_linux  # for /proc
-def test_a_contestant_brings_about_all_objects(monkeypatch, contestant):
+@needs_linux  # The benchmark reads /proc.
+def test_throughput_benchmark_completes_and_reports_plausible_measurements(monkeypatch, contestant):
     monkeypatch.delenv(LLDAP_URL, raising=False)
     with bed() as servers:
         run = throughput.run(servers, throughput.MIXED, contestant, 20)
@@ -99,8 +99,10 @@ def test_a_contestant_brings_about_all_objects(monkeypatch, contestant):
         assert run.values[throughput.SWITCHES] >= run.values[throughput.VOLUNTARY] > 0
         assert run.values["API server and etcd CPU s"] > 0
     if contestant == "operator":
-        # 10 users, 2 groups, two attributes for the records, and 8 grants, each recorded first.
+        # The upper limit is 10 accounts, 2 groups, 2 attribute schemas for the operator's own data
+        # and 8 memberships. A membership takes two writes, because its grant is recorded first.
         assert 20 <= round(run.values["lldap writes per object"] * 20) <= 10 + 2 + 2 + 8 * 2
-        # Reads depend on which pass comes first, and those of a start are in it.
+        # These limits are loose, because the number of reads depends on the order of reconciles
+        # and includes the reads at startup.
         assert run.values["lldap calls per object"] < 4
         assert run.values["API calls per object"] < 8

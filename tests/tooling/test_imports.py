@@ -1,4 +1,7 @@
-"""The import rules in setup.cfg find what they forbid; `make imports` asks them about the code."""
+"""Tests that the import-linter rules in setup.cfg detect forbidden imports.
+
+`make imports` applies these rules to the real code.
+"""
 
 import configparser
 import subprocess
@@ -24,7 +27,7 @@ FORBIDDEN = [
 
 
 @pytest.mark.slow
-def test_a_forbidden_import_is_found(tmp_path):
+def test_import_linter_reports_each_forbidden_import(tmp_path):
     rules = configparser.ConfigParser()
     rules.read(CONFIG)
     for package in rules["importlinter"]["root_packages"].split():

@@ -1,4 +1,4 @@
-"""Rules for the tests themselves, and for the files that are generated."""
+"""Tests that no file imports a test module, and that .gitattributes lists generated files."""
 
 import ast
 from fnmatch import fnmatch
@@ -23,11 +23,11 @@ def imported_test_modules(source):
     "line",
     ["import a.test_b", "from a import test_b", "from .test_b import c", "from . import test_b"],
 )
-def test_each_form_of_an_import_is_seen(line):
+def test_import_of_test_module_is_detected_in_every_import_syntax(line):
     assert imported_test_modules(f"def helper():\n    {line}")
 
 
-def test_nothing_imports_a_test_module():
+def test_no_file_imports_a_test_module():
     found = {
         str(path.relative_to(ROOT)): names
         for folder in ("tests", "benchmarks", "hack")

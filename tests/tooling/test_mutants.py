@@ -1,3 +1,5 @@
+"""Tests of the mutation testing tool in hack/mutants."""
+
 import subprocess
 import sys
 from pathlib import Path
@@ -58,9 +60,7 @@ def pytest_runtestloop(session):
 
 
 @pytest.mark.slow
-def test_only_a_failure_that_the_mutant_causes_counts_and_the_file_stays_as_it_is(
-    tmp_path, monkeypatch
-):
+def test_mutants_are_classified_as_killed_survived_uncovered_or_hanging(tmp_path, monkeypatch):
     monkeypatch.delenv("PYTEST_ADDOPTS", raising=False)
     for name, text in {"module": MODULE, "test_module": TESTS, "conftest": CONFTEST}.items():
         (tmp_path / f"{name}.py").write_text(text)
@@ -71,6 +71,6 @@ def test_only_a_failure_that_the_mutant_causes_counts_and_the_file_stays_as_it_i
     assert (tmp_path / "module.py").read_text() == MODULE
 
 
-def test_the_decisions_and_their_tests_are_where_the_lists_say():
+def test_source_and_test_paths_configured_for_mutation_testing_exist():
     assert mutants(files(ROOT, DECISIONS)[0], ROOT)
     assert [path for path in DECISION_TESTS if not (ROOT / path).exists()] == []

@@ -1,4 +1,7 @@
-"""The guard that keeps tests on loopback. No packet could leave here if it were broken."""
+"""Tests of the network guard, which blocks tests from reaching addresses other than loopback.
+
+These tests would send no packet off the machine even if the guard were broken.
+"""
 
 import socket
 import sys
@@ -20,14 +23,15 @@ INET = SimpleNamespace(family=socket.AF_INET)
         ("socket.getaddrinfo", "localhost.invalid", 80),
     ],
 )
-def test_what_would_leave_is_refused_and_fails_the_test(event):
+def test_network_guard_blocks_non_loopback_address_and_fails_the_test(event):
     with pytest.raises(PermissionError):
-        sys.audit(*event)  # only announces the call
+        # This raises only the audit event, and makes no real socket call.
+        sys.audit(*event)
     with pytest.raises(AssertionError, match=event[0]):
         network.assert_nothing_refused()
 
 
-def test_a_refused_connection_is_never_made(monkeypatch):
+def test_connection_blocked_by_network_guard_never_reaches_the_listener(monkeypatch):
     monkeypatch.setattr(network, "is_local", lambda _: False)
     with socket.create_server(("127.0.0.1", 0)) as listener, socket.socket() as sock:
         with pytest.raises(PermissionError):
@@ -38,7 +42,7 @@ def test_a_refused_connection_is_never_made(monkeypatch):
     assert network.refused.pop() == "socket.connect 127.0.0.1"
 
 
-def test_the_machines_proxies_are_forgotten(monkeypatch):
+def test_proxy_variables_are_removed_from_environment_in_any_letter_case(monkeypatch):
     names = ["HTTP_PROXY", "https_proxy", "All_Proxy", "no_proxy"]
     monkeypatch.setattr("os.environ", dict.fromkeys(names, "http://127.0.0.1:1"))
     network.remove_proxy_variables()

@@ -1,4 +1,4 @@
-"""Skips are counted and printed, and where they are forbidden they fail."""
+"""Tests of the pytest plugin that counts skipped tests and can turn skips into failures."""
 
 import subprocess
 import sys
@@ -32,7 +32,9 @@ def test_that_is_known_to_fail():
         ("1", "1 skipped, 1 xfailed, 2 errors", f"{NO_SKIP_VARIABLE} forbids this skip: later"),
     ],
 )
-def test_a_skip_is_counted_and_fails_where_it_is_forbidden(tmp_path, forbidden, outcome, said):
+def test_unlisted_skip_is_counted_normally_but_fails_when_no_skip_variable_is_set(
+    tmp_path, forbidden, outcome, said
+):
     (tmp_path / "test_suite.py").write_text(SUITE)
     (tmp_path / "test_module.py").write_text("import pytest\npytest.importorskip('nosuchmodule')\n")
     command = ["-m", "pytest", "--continue-on-collection-errors", "-p", "tests.support.skips"]
@@ -50,7 +52,7 @@ def test_a_skip_is_counted_and_fails_where_it_is_forbidden(tmp_path, forbidden, 
     assert f"1 skipped: {NO_KUBECTL} (allowed everywhere: {ALLOWED[NO_KUBECTL]})" in lines
 
 
-def test_what_is_allowed_is_what_some_test_needs():
+def test_every_allowed_skip_reason_is_used_by_a_test():
     sources = [file for file in (ROOT / "tests").rglob("*.py") if file.stem != "skips"]
     texts = "".join(file.read_text() for file in sources)
     assert [reason for reason in ALLOWED if f'"{reason}"' not in texts] == []

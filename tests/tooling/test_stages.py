@@ -1,4 +1,4 @@
-"""The stages that the workflow runs side by side are together what `.ci/run` runs alone."""
+"""Tests that the parallel CI stages together run the same checks as a plain `.ci/run`."""
 
 import os
 import re
@@ -17,7 +17,7 @@ STAGES = WORKFLOW["jobs"]["test"]["strategy"]["matrix"]["stage"]
 
 @pytest.fixture
 def commands(tmp_path):
-    """Returns the checks that `.ci/run` would start, by a dry run of make."""
+    """Return a function that lists the commands of a `.ci/run` stage, using a dry run of make."""
     (tmp_path / "kube-apiserver").touch(0o700)
     environ = {"PATH": os.environ["PATH"], "MAKEFLAGS": "n"}
     environ |= dict.fromkeys(("HOME", "KUBEBUILDER_ASSETS"), str(tmp_path))
@@ -34,30 +34,34 @@ def is_suite(command):
 
 
 def collect(*runs):
-    """The tests of each run. One process collects them all, and so imports each file once."""
+    """Return the test ids that each run collects.
+
+    A single process does all the collecting, so that each test file is imported only once.
+    """
     suites = [next(filter(is_suite, commands)) for commands in runs]
     lines = [[*shlex.split(suite)[3:], "--collect-only", "--quiet"] for suite in suites]
     program = f"import pytest\nfor each in {lines}: print('NEXT RUN'); assert not pytest.main(each)"
-    # A file that needs kubectl or Helm to be imported would fail the run of those who have none.
+    # Hide kubectl and Helm, to check that every test file can be imported without them.
     environ = os.environ | {"PYTEST_ADDOPTS": "", "PATH": "", "XDG_CACHE_HOME": "/nonexistent"}
     said = subprocess.check_output([sys.executable, "-c", program], cwd=ROOT, env=environ)
-    said = said.replace(b"\\", b"")  # pytest escapes some ids once more at each collection.
+    # Drop backslashes, because pytest escapes some test ids again at each collection.
+    said = said.replace(b"\\", b"")
     return [re.findall(rb"(?m)^tests/\S+::.*", each) for each in said.split(b"NEXT RUN")[1:]]
 
 
 @pytest.mark.slow
-def test_each_test_is_in_exactly_one_stage(commands):
+def test_each_test_runs_in_exactly_one_ci_stage(commands):
     whole, *stages = collect(commands(), *map(commands, STAGES))
     assert all(stages)
     assert sorted(test for stage in stages for test in stage) == sorted(whole)
 
 
-def test_each_other_check_is_in_exactly_one_stage(commands):
+def test_each_check_other_than_pytest_runs_in_exactly_one_ci_stage(commands):
     staged = [each for stage in STAGES for each in commands(stage) if not is_suite(each)]
     assert ".venv/bin/mypy" in staged
     assert sorted(staged) == sorted(each for each in commands() if not is_suite(each))
 
 
-def test_a_misspelled_stage_does_not_pass(commands):
+def test_ci_run_fails_when_stage_name_is_unknown(commands):
     with pytest.raises(subprocess.CalledProcessError, match="status 2"):
         commands("quik")

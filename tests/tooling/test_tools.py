@@ -1,4 +1,4 @@
-"""What is said where the programs for tests cannot be had, and that their locks fit."""
+"""Tests of the installers in hack/tools: their error messages, pinned versions and checksums."""
 
 import hashlib
 import re
@@ -13,13 +13,13 @@ from hack.tools.cache import ToolError
 
 @pytest.fixture
 def _bare(tmp_path, monkeypatch):
-    """A machine with no program on its PATH, and an empty cache."""
+    """Simulate a machine with no programs on its PATH and an empty tool cache."""
     monkeypatch.setenv("PATH", str(tmp_path))
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "cache"))
 
 
 @pytest.mark.usefixtures("_bare")
-def test_it_says_what_to_do_where_go_or_apt_is_missing():
+def test_tool_installers_give_advice_when_go_apt_or_conda_is_missing():
     with pytest.raises(ToolError, match=r"install Go 1\..* or point KUBEBUILDER_ASSETS"):
         gomodules.envtest(lambda _text: None)
     with pytest.raises(ToolError, match="prometheus and libfaketime"):
@@ -28,7 +28,7 @@ def test_it_says_what_to_do_where_go_or_apt_is_missing():
         helm.install()
 
 
-def test_the_staging_modules_are_those_of_the_kubernetes_that_is_locked():
+def test_k8s_staging_module_versions_match_locked_kubernetes_version():
     major, minor_and_patch = gomodules.version("kube-apiserver").split(".", 1)
     assert major == "1"
     text = (gomodules.LOCKED / "kubernetes" / "go.mod").read_text()
