@@ -1,21 +1,21 @@
-"""Specs that an API server accepts, and specs that it refuses."""
+"""Tables of example specs that the CRDs must accept (ACCEPTED) or reject (REFUSED)."""
 
 from controller.api import KINDS, LLDAP_ATTRIBUTE_SCHEMA, LLDAP_GROUP, LLDAP_MEMBERSHIP, LLDAP_USER
 from tests.controller.crd_samples import LEFT_OUT, SECRET, attributes
 
 
 def each(kind, field, *values):
-    """Specs that differ in one field."""
+    """Return an ACCEPTED case for each of the given values of `field`."""
     return [(kind, {field: value}) for value in values]
 
 
 def refused(kind, field, says, *values):
-    """The same, with the field that the refusal names and a part of what it says."""
+    """Return a REFUSED case for each value of `field`. The error message must contain `says`."""
     return [(kind, {field: value}, f"spec.{field}", says) for value in values]
 
 
 def refused_names(kind, says, *names):
-    """Attributes whose names are refused."""
+    """Return a REFUSED case for each invalid name in `spec.attributes`."""
     return [(kind, attributes("ok", name), "spec.attributes[1].name", says) for name in names]
 
 

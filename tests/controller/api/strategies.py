@@ -1,4 +1,4 @@
-"""Random values for the fields of a spec."""
+"""Hypothesis strategies that generate values for the fields of a spec."""
 
 from hypothesis import strategies as st
 
@@ -14,7 +14,10 @@ json = st.recursive(
 
 
 def nearly(kind):
-    """Values of about the right shape, so that every branch of the reading is met."""
+    """Return a strategy for values that mostly, but not always, have the field type `kind`.
+
+    Purely random JSON would rarely get past the parser's first checks.
+    """
     match kind:
         case String():
             words = st.sampled_from(kind.enum) if kind.enum else st.text(max_size=70)

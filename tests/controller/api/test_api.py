@@ -1,4 +1,4 @@
-"""What was released of the API keeps its names, and what is generated from it is up to date."""
+"""Tests that the API keeps its released names and that the generated files are up to date."""
 
 import pytest
 
@@ -10,7 +10,7 @@ from controller.telemetry.events import EventReason
 from tests.support.envtest import ROOT
 
 
-def test_a_kind_has_the_names_that_users_know():
+def test_kinds_keep_released_plurals_short_names_and_finalizers():
     assert [(kind.kind, kind.plural, kind.short, kind.finalizer) for kind in KINDS] == [
         ("LldapUser", "lldapusers", "llu", f"{GROUP}/user-cleanup"),
         ("LldapGroup", "lldapgroups", "llg", f"{GROUP}/group-cleanup"),
@@ -24,7 +24,7 @@ def test_a_kind_has_the_names_that_users_know():
     ]
 
 
-def test_labels_annotations_and_the_attribute_in_lldap_have_the_names_that_users_know():
+def test_labels_annotations_and_owner_attribute_keep_released_names():
     assert f"{GROUP}/lldap-instance" == api.INSTANCE_LABEL
     assert api.BUILT_IN_ANNOTATION == "lldap-resources-operator.lukidoescode.com/built-in"
     assert f"{GROUP}/dry-run" == api.DRY_RUN_ANNOTATION
@@ -35,27 +35,28 @@ def test_labels_annotations_and_the_attribute_in_lldap_have_the_names_that_users
 
 
 @pytest.mark.parametrize("kind", KINDS, ids=lambda kind: kind.short)
-def test_tools_that_uninstall_or_prune_leave_the_crd(kind):
+def test_crd_annotations_prevent_pruning_by_helm_argo_cd_and_flux(kind):
     annotations = custom_resource_definition(kind)["metadata"]["annotations"]
     assert annotations["helm.sh/resource-policy"] == "keep"
     assert "Prune=false" in annotations["argocd.argoproj.io/sync-options"]
     assert annotations["kustomize.toolkit.fluxcd.io/prune"] == "disabled"
 
 
-# --- what is generated -------------------------------------------------------------------------
+# --- Generated files ---------------------------------------------------------------------------
 
 
-def test_the_generated_files_are_what_the_code_says(capsys):
+def test_generated_files_are_up_to_date(capsys):
     assert generate.main(["--check"]) == 0, capsys.readouterr().err
 
 
-def test_no_other_file_is_among_the_crds():
+def test_crds_folder_contains_only_generated_files_and_kustomization():
     found = {f"deploy/crds/{file.name}" for file in (ROOT / "deploy" / "crds").iterdir()}
-    found.remove("deploy/crds/Kustomization")  # its name keeps it from `kubectl apply -f`
+    # This file has no .yaml suffix, so that `kubectl apply -f deploy/crds` skips it.
+    found.remove("deploy/crds/Kustomization")
     assert found == {path for path in generate.generated() if path.startswith("deploy/crds/")}
 
 
-def test_the_check_names_files_that_differ_and_writes_nothing(tmp_path, capsys):
+def test_generate_check_lists_stale_and_missing_files_without_writing(tmp_path, capsys):
     assert generate.main([], tmp_path) == 0
     assert generate.main(["--check"], tmp_path) == 0
     stale = tmp_path / "deploy/crds/lldapusers.yaml"
@@ -72,7 +73,7 @@ def test_the_check_names_files_that_differ_and_writes_nothing(tmp_path, capsys):
     assert not missing.exists()
 
 
-def test_the_page_of_reasons_says_when_each_is_looked_at_again():
+def test_reasons_page_documents_retry_intervals():
     lines = (ROOT / "docs/reference/reasons.md").read_text().splitlines()
     rows = [line.strip("| ").split(" | ") for line in lines if line.startswith("| `")]
     found = {row[0].strip("`"): row[2].partition("<br>")[2] for row in rows}
@@ -86,7 +87,7 @@ def test_the_page_of_reasons_says_when_each_is_looked_at_again():
     assert {reason: found[reason] for reason in expected} == expected
 
 
-def test_every_event_of_the_page_is_told_by_somebody():
+def test_every_event_reason_is_used_in_controller_source():
     sources = [path.read_text() for path in (ROOT / "controller").rglob("*.py")]
     told = "".join(source for source in sources if "class EventReason" not in source)
     assert [reason for reason in EventReason if f"EventReason.{reason.name}" not in told] == []

@@ -1,4 +1,4 @@
-"""Reading specs: null is absent, defaults are filled in, nonsense is an InvalidSpec."""
+"""Tests for parsing specs, including null fields, defaults and the InvalidSpec error."""
 
 import copy
 
@@ -37,7 +37,7 @@ WHOLE_USER = {
 }
 
 
-def test_a_user_is_read():
+def test_user_spec_parses_fields_and_fills_in_defaults():
     assert UserSpec.parse({"spec": WHOLE_USER}) == UserSpec(
         username="Alice",
         email="alice@example.org",
@@ -52,7 +52,7 @@ def test_a_user_is_read():
     )
 
 
-def test_an_attribute_schema_is_read_with_the_name_that_lldap_keeps():
+def test_attribute_schema_spec_lowercases_attribute_name():
     spec = SPECS[LLDAP_ATTRIBUTE_SCHEMA] | {"attributeName": "costCenter", "isList": True}
     assert AttributeSchemaSpec.parse({"spec": spec}) == AttributeSchemaSpec(
         attribute_name="costcenter",
@@ -66,13 +66,13 @@ def test_an_attribute_schema_is_read_with_the_name_that_lldap_keeps():
 
 
 @pytest.mark.parametrize("obj", [{}, {"spec": None}, {"spec": []}, {"spec": "text"}])
-def test_a_spec_that_is_no_object_is_invalid(obj):
+def test_parse_raises_invalid_spec_when_spec_is_not_an_object(obj):
     with pytest.raises(InvalidSpec, match="spec: must be an object"):
         UserSpec.parse(obj)
 
 
 @pytest.mark.parametrize("field", WHOLE_USER)
-def test_the_text_of_an_invalid_spec_quotes_no_value(field):
+def test_invalid_spec_error_names_field_without_quoting_value(field):
     with pytest.raises(InvalidSpec) as refused:
         UserSpec.parse({"spec": WHOLE_USER | {field: "s3cret value\n" * 30}})
     assert refused.value.field == f"spec.{field}"
@@ -89,7 +89,7 @@ def refusal(kind, obj):
 
 @pytest.mark.parametrize("kind", KINDS, ids=case_id)
 @given(data=st.data())
-def test_reading_anything_raises_nothing_but_invalid_spec(kind, data):
+def test_parsing_arbitrary_json_raises_only_invalid_spec(kind, data):
     obj = {"spec": data.draw(nearly(kind.spec) | json)}
     before = copy.deepcopy(obj)
     refused = refusal(kind, obj)
@@ -101,17 +101,18 @@ def test_reading_anything_raises_nothing_but_invalid_spec(kind, data):
 
 @pytest.mark.parametrize("kind", KINDS, ids=case_id)
 @given(data=st.data())
-def test_a_null_changes_nothing_and_what_is_not_described_neither(kind, data):
+def test_parser_ignores_null_and_unknown_fields(kind, data):
     spec = SPECS[kind]
     absent = [f.name for f in kind.spec.fields if f.name not in spec]
     nulls = data.draw(st.dictionaries(st.sampled_from(absent), st.none()))
-    # Hypothesis also draws strings that it finds in the source, such as the names of fields.
+    # Hypothesis also draws strings that it finds in the source code. Filter out real field names,
+    # because the parser would not ignore those fields.
     names = st.text(min_size=1, max_size=20).filter(lambda name: name not in absent)
     unknown = data.draw(st.dictionaries(names, json, max_size=3))
     assert PARSERS[kind]({"spec": unknown | nulls | spec}) == PARSERS[kind]({"spec": spec})
 
 
-def test_a_whole_number_is_read_within_the_bounds_that_the_crd_states():
+def test_integer_field_accepts_only_integers_within_schema_bounds():
     number = Integer(format="int32", minimum=8, maximum=64)
     spec = Object(fields=(Field(name="length", type=number, description=""),))
     given = (7, 8, 64, 65, "9", True, 8.5)

@@ -1,4 +1,7 @@
-"""What may change in a spec, what a status takes and what the CRDs publish, on both servers."""
+"""Tests for the CRDs' immutable fields, null values, status schema and discovery data.
+
+The tests run against both the simulated and the real API server.
+"""
 
 import pytest
 
@@ -36,7 +39,9 @@ IMMUTABLE = [
 
 
 @pytest.mark.parametrize(("kind", "field", "value"), IMMUTABLE, ids=case_id)
-def test_an_immutable_field_says_what_to_do_instead_of_a_change(admin, key, kind, field, value):
+def test_changing_immutable_field_is_rejected_with_advice_to_create_new_object(
+    admin, key, kind, field, value
+):
     obj = manifest(kind, key, SPECS[kind])
     assert admin.create(kind, obj).status == 201
     answer = admin.patch(kind, obj, {"spec": {field: value}})
@@ -46,7 +51,8 @@ def test_an_immutable_field_says_what_to_do_instead_of_a_change(admin, key, kind
     assert "create " in cause
 
 
-# Fields that take an explicit null, and whether applying one says the same as leaving it out.
+# Each case names a field that may be set to null in a create or a merge patch. The boolean says
+# whether server-side apply also accepts the null.
 NULLS = [
     *(
         (LLDAP_USER, field, True)
@@ -55,12 +61,13 @@ NULLS = [
     (LLDAP_USER, "passwordPolicy", True),
     (LLDAP_GROUP, "attributes", True),
     *((LLDAP_ATTRIBUTE_SCHEMA, field, True) for field in ("isList", "isVisible", "isEditable")),
-    *((kind, "deletionPolicy", False) for kind in KINDS),  # an enum cannot be nullable
+    # The enum deletionPolicy is not nullable, so server-side apply rejects a null.
+    *((kind, "deletionPolicy", False) for kind in KINDS),
 ]
 
 
 @pytest.mark.parametrize(("kind", "field", "applicable"), NULLS)
-def test_a_null_is_the_same_as_leaving_the_field_out(admin, key, kind, field, applicable):
+def test_null_spec_field_is_equivalent_to_omitted_field(admin, key, kind, field, applicable):
     needed = {"passwordSecretRef": SECRET} if field == "passwordPolicy" else {}
     base = changed(kind, {field: LEFT_OUT, **needed})
     expected = PARSERS[kind](created(admin, kind, key.also("left-out"), base))
@@ -80,7 +87,7 @@ def test_a_null_is_the_same_as_leaving_the_field_out(admin, key, kind, field, ap
         assert admin.apply(kind, manifest(kind, key.also("left-out"), spec), force="true").ok
 
 
-# --- the status, and what the CRDs publish ---------------------------------------------------
+# --- The status subresource and API discovery ------------------------------------------------
 
 CONDITION = {
     "type": "Ready",
@@ -157,7 +164,7 @@ def apply_status(admin, kind, key, status, **how):
 
 
 @pytest.mark.parametrize("kind", KINDS, ids=case_id)
-def test_a_whole_status_can_be_applied_and_taken_back(admin, key, kind):
+def test_server_side_apply_sets_and_removes_status_fields(admin, key, kind):
     assert set(STATUS[kind]) == {field.name for field in kind.status.fields}
     created(admin, kind, key, SPECS[kind])
     answer = apply_status(admin, kind, key, STATUS[kind])
@@ -172,7 +179,7 @@ def test_a_whole_status_can_be_applied_and_taken_back(admin, key, kind):
 
 
 @pytest.mark.parametrize("kind", KINDS, ids=case_id)
-def test_the_category_and_the_short_name_are_served(admin, kind):
+def test_api_discovery_lists_category_and_short_name_of_each_kind(admin, kind):
     resources = admin.call("GET", f"/apis/{GROUP}/{VERSION}").body["resources"]
     (found,) = [r for r in resources if r["name"] == kind.plural]
     assert (found["shortNames"], found["categories"]) == ([kind.short], ["lldap"])

@@ -1,4 +1,7 @@
-"""With Generate and GenerateOnce, a missing passwordSecretRef means the Secret NAME-password."""
+"""Tests for the default name of a generated password Secret.
+
+With the policies Generate and GenerateOnce, passwordSecretRef defaults to the Secret NAME-password.
+"""
 
 import base64
 import re
@@ -19,7 +22,7 @@ def password_of(bed):
 
 
 def history(policy, reference):
-    """Return what the operator writes from the creation of an account to its purge."""
+    """Take an account from creation to purge, and return the lldap and API server writes."""
     bed = Bed(recycle_bin_seconds=30)
 
     def declare(**spec):
@@ -43,11 +46,11 @@ def history(policy, reference):
 
 
 @pytest.mark.parametrize("policy", ["Generate", "GenerateOnce"])
-def test_the_operator_does_the_same_as_if_the_secret_were_named(policy):
+def test_operator_makes_identical_writes_with_default_and_explicit_secret_name(policy):
     assert history(policy, {}) == history(policy, NAMED)
 
 
-def test_leaving_out_the_default_name_changes_nothing():
+def test_removing_secret_ref_with_default_name_keeps_password():
     bed = Bed()
     apply(bed, [user("mum", passwordPolicy="Generate", **NAMED)])
     before, short = password_of(bed), [user("mum", passwordPolicy="Generate")]
@@ -57,14 +60,14 @@ def test_leaving_out_the_default_name_changes_nothing():
     assert (password_of(bed), bed.mutations()) == (before, [])
 
 
-def test_plan_sees_that_the_secret_is_somebody_elses():
+def test_plan_reports_when_default_secret_exists_but_was_not_generated_for_user():
     bed = Bed()
     bed.secret("mum-password", "written by hand")
     said = "\n".join(lines(bed, [user("mum", passwordPolicy="Generate")]))
     assert "Secret team-a/mum-password was not generated for LldapUser mum" in said
 
 
-def test_validate_accepts_it_and_sees_a_second_user_of_the_secret():
+def test_validate_fails_when_second_user_generates_same_default_secret():
     mum = user("mum", passwordPolicy="GenerateOnce")
     assert validate([mum])[0] == 0
     code, said = validate([mum, user("dad", passwordPolicy="Generate", **NAMED)])
@@ -73,12 +76,12 @@ def test_validate_accepts_it_and_sees_a_second_user_of_the_secret():
 
 
 @pytest.mark.parametrize("policy", ["Manage", "InitialOnly", None])
-def test_a_secret_that_the_operator_only_reads_must_be_named(policy):
+def test_manage_and_initial_only_policies_require_password_secret_ref(policy):
     with pytest.raises(InvalidSpec, match="GenerateOnce for a person"):
         UserSpec.parse(user("mum", passwordPolicy=policy))
 
 
-def test_the_longest_names_get_valid_secret_names_that_differ():
+def test_default_secret_name_stays_valid_and_unique_for_longest_object_names():
     assert default_secret_name("a" * 244) == "a" * 244 + "-password"
     names = {default_secret_name("a" * 233 + "." + "b" * 18 + last) for last in "xy"}
     assert len(names) == 2

@@ -1,4 +1,4 @@
-"""Every reason that an object of every kind can have: how it shows, and what tools make of it."""
+"""Tests for how each reason of the Ready condition appears in the status, kubectl and kstatus."""
 
 import re
 
@@ -19,12 +19,12 @@ WHAT_TO_DO = re.compile(
 )
 
 
-def test_the_table_names_the_pairs_that_are_shown_and_no_others():
+def test_situations_table_covers_exactly_every_kind_and_reason_pair():
     assert set(SITUATIONS) == {(kind, reason) for reason in Reason for kind in reason.kinds}
 
 
 def kstatus(obj):
-    """What tools that know kstatus make of an object, by its rules for kinds it does not know."""
+    """Return the status that the kstatus library would compute for a custom resource."""
     metadata, status = obj["metadata"], obj["status"]
     if metadata.get("deletionTimestamp"):
         return "Terminating"
@@ -46,7 +46,7 @@ def expected_kstatus(reason, obj):
 
 
 def columns(bed, on):
-    """What `kubectl get -o wide` prints of the object."""
+    """Return the columns that `kubectl get -o wide` prints for the object, keyed by name."""
     headers = {"accept": "application/json;as=Table;v=v1;g=meta.k8s.io"}
     path = bed.path(on.kind.kind, on.namespace, on.name)
     table = orjson.loads(bed.api.request(Request("GET", path, {}, headers, b"")).body)
@@ -57,7 +57,7 @@ def columns(bed, on):
 @pytest.mark.parametrize(
     ("kind", "reason"), PAIRS, ids=[f"{kind.kind}-{reason}" for kind, reason in PAIRS]
 )
-def test_a_reason_of_a_kind_is_shown(kind, reason):
+def test_each_reason_shows_in_ready_condition_kstatus_and_printer_columns(kind, reason):
     on = SITUATIONS[kind, reason](kind)
     obj, expected = on.obj, reason.rule.ready
     ready = find(obj["status"], "Ready")
@@ -75,7 +75,7 @@ def on_reason(on):
     return on.bed.ready(on.kind.kind, on.name, on.namespace)[1]
 
 
-def test_a_message_with_the_longest_names_still_says_what_to_do():
+def test_condition_message_keeps_advice_within_size_limit_when_names_are_long():
     on = stage(GROUP)
     long = "\N{GRINNING FACE}" * 128
     Directory(on.bed).make_user("member")

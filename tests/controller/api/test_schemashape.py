@@ -1,4 +1,4 @@
-"""The shape that an LldapAttributeSchema asks for."""
+"""Tests for converting an LldapAttributeSchema to lldap's attribute type and flags."""
 
 import pytest
 
@@ -17,14 +17,14 @@ def resource(**spec):
 
 
 @pytest.mark.parametrize("kind", list(AttributeType))
-def test_every_type_has_its_word_in_lldap(kind):
+def test_every_attribute_type_maps_to_matching_lldap_type(kind):
     shape = shape_of(AttributeSchemaSpec.parse(resource(attributeType=kind).raw))
     assert shape.attribute_type.name.replace("_", "") == kind.upper()
     assert declares(resource(attributeType=kind), shape)
 
 
 @pytest.mark.parametrize("flag", ["isList", "isVisible", "isEditable"])
-def test_every_flag_counts(flag):
+def test_attribute_schema_does_not_match_lldap_attribute_when_any_flag_differs(flag):
     named = resource(**{flag: True})
     shape = shape_of(AttributeSchemaSpec.parse(named.raw))
     assert declares(named, shape)

@@ -1,4 +1,4 @@
-"""The fixtures that the tests of several commands use."""
+"""Fixtures shared by the tests of several commands."""
 
 from contextlib import ExitStack
 
@@ -13,12 +13,14 @@ from tests.support.oneadmin import one_admin_bed
 
 @pytest.fixture
 def admin(tmp_path, monkeypatch):
-    """A CliBed with only alice and bob, whose commands cannot reach lldap."""
+    """Return a CliBed with the users alice and bob, in which commands cannot reach lldap."""
     monkeypatch.chdir(tmp_path)
     cli_bed = CliBed(one_admin_bed(), family=["bob"])
     cli_bed.apply()
     cli_bed.knows_lldap = False
-    cli_bed.meanwhile = cli_bed.bed.step  # A command then sees each step of the operator.
+    # While a command waits, the operator advances by single steps, so the command sees every
+    # intermediate state.
+    cli_bed.meanwhile = cli_bed.bed.step
     return cli_bed
 
 

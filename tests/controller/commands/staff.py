@@ -1,4 +1,4 @@
-"""The setup for one admin with an admin and three people, and what `doctor` says of it."""
+"""A `one-admin` installation with an admin and three users, and a helper that runs `doctor`."""
 
 from tests.controller.commands.doctor.bed import ADMISSION, install_policies
 from tests.support import planning
@@ -30,7 +30,7 @@ def staffed_bed():
 
 
 def run_doctor(bed, *flags, **settings):
-    """Return the exit code and the lines of `doctor`, without those of checks that passed."""
+    """Run `doctor`, and return its exit code and its output without the "ok" lines."""
     if not bed.admin.get(f"{ADMISSION}/validatingadmissionpolicies")["items"]:
         install_policies(bed.admin)
     key = {"LLDAP_PASSWORD_HASH_KEY_FILE": str(HASH_KEY_FILE)}

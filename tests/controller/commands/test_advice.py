@@ -1,4 +1,4 @@
-"""Recommended commands stay on the cluster that the user chose."""
+"""Tests that commands recommended in messages repeat the user's --context and --kubeconfig."""
 
 import pytest
 
@@ -15,6 +15,7 @@ from controller.commands.advice import with_context
         "kubectl port-forward failed. See kubectl config get-contexts",
     ],
 )
-def test_the_options_stand_where_kubectl_takes_them(text):
+def test_with_context_inserts_context_and_kubeconfig_flags_into_advised_commands(text):
+    # An "@" in the text marks each place where the flags must be inserted.
     found = with_context(text.replace("@", ""), {"context": "the office", "kubeconfig": "k"})
     assert found == text.replace("@", " --kubeconfig k --context 'the office'")

@@ -1,4 +1,4 @@
-"""Commands say beforehand what a deletion destroys, and what a reused address risks."""
+"""Tests for the warnings that commands print, such as on deletions and reused email addresses."""
 
 import re
 from pathlib import Path
@@ -20,7 +20,9 @@ REUSED = "the address of robert belonged to bob"
         (["bob", "carol", "dave"], "then", "when you confirm"),
     ],
 )
-def test_a_coming_deletion_names_the_password_and_counts_the_members(cli_bed, names, planned, when):
+def test_commands_warn_that_pending_deletion_destroys_password_and_memberships(
+    cli_bed, names, planned, when
+):
     def check(line, when):
         said = cli_bed.run(line).said
         assert re.search(f"bob.* its password is destroyed {when}", said), said
@@ -38,7 +40,7 @@ def test_a_coming_deletion_names_the_password_and_counts_the_members(cli_bed, na
 
 
 @pytest.mark.parametrize("state", ["disabled", "disabled in the file", "retained", "in the bin"])
-def test_a_leavers_address_is_given_with_a_warning(cli_bed, state):
+def test_create_user_warns_when_reusing_email_of_disabled_or_deleted_user(cli_bed, state):
     refusal = "cannot create the user {}: accounts/people/users/{}.yaml already uses Bob@"
     assert refusal.format("robert", "bob") in cli_bed.must(ROBERT, 1)
     bob = cli_bed.file("bob")
@@ -62,12 +64,12 @@ def test_a_leavers_address_is_given_with_a_warning(cli_bed, state):
 
 
 @pytest.mark.parametrize("namespace", ["people", "nowhere"])
-def test_create_names_a_missing_namespace(cli_bed, namespace):
+def test_create_warns_when_namespace_does_not_exist(cli_bed, namespace):
     said = cli_bed.must(f"create application wiki -n {namespace}")
     assert (f"namespace {namespace} does not exist" in said) == (namespace == "nowhere")
 
 
-def test_members_of_a_renamed_group_are_not_said_to_lack_it(cli_bed):
+def test_doctor_reports_members_of_renamed_group_as_still_members(cli_bed):
     cli_bed.bed.merge(GROUP, "family", {"spec": {"displayName": "kin"}})
     wait(cli_bed.bed)
     said = cli_bed.run("doctor --timeout 1").said
@@ -77,14 +79,14 @@ def test_members_of_a_renamed_group_are_not_said_to_lack_it(cli_bed):
     assert cli_bed.web_ui.members("kin") == {"bob", "carol", "dave"}
 
 
-def test_enable_does_not_imply_that_no_group_was_lost(cli_bed):
+def test_enable_says_no_lost_group_is_recorded_after_account_was_deleted_in_lldap(cli_bed):
     cli_bed.web_ui.make_group("chess", "bob")
     cli_bed.web_ui.delete_user("bob")
     wait(cli_bed.bed, 100)
     assert "No lost group is on record" in cli_bed.must("enable bob")
 
 
-def test_doctor_forgets_a_retained_person_as_the_start_page_says(cli_bed):
+def test_doctor_stops_reporting_retained_account_after_former_owner_attribute_is_removed(cli_bed):
     cli_bed.delete("alice")
     assert "can still log in: alice" in cli_bed.run("doctor --timeout 1").said
     cli_bed.bed.operator.directory.client.update_user("alice", remove=["kubernetes-former-owner"])
@@ -93,7 +95,7 @@ def test_doctor_forgets_a_retained_person_as_the_start_page_says(cli_bed):
 
 
 @pytest.mark.parametrize(("kind", "name"), [("user", "bob"), ("group", "family")])
-def test_adopt_says_how_to_get_the_lost_file_of_an_object_that_exists(cli_bed, kind, name):
+def test_adopt_advises_export_when_object_exists_but_manifest_file_is_lost(cli_bed, kind, name):
     cli_bed.must("disable bob --yes --output accounts")
     cli_bed.apply()
     file = cli_bed.folder / f"people/{kind}s/{name}.yaml"
@@ -104,7 +106,7 @@ def test_adopt_says_how_to_get_the_lost_file_of_an_object_that_exists(cli_bed, k
     assert yaml.safe_load(file.read_text()) == before
 
 
-def test_plan_reports_a_hold_that_has_begun(cli_bed):
+def test_plan_with_prune_warns_that_accounts_with_held_deletion_can_still_log_in(cli_bed):
     cli_bed.delete("bob", "carol", "dave")
     assert "held accounts can still log in" not in cli_bed.run("plan accounts").said
     for name in ("bob", "carol", "dave"):
@@ -112,7 +114,7 @@ def test_plan_reports_a_hold_that_has_begun(cli_bed):
     assert "held accounts can still log in" in cli_bed.must("plan accounts --prune")
 
 
-def test_the_event_of_a_deletion_names_the_hold_only_while_there_is_a_password(cli_bed):
+def test_recycle_bin_event_says_whether_password_is_destroyed_already_or_later(cli_bed):
     cli_bed.must("disable bob --yes")
     cli_bed.delete("bob", "carol")
     events = str(cli_bed.bed.events.seen)

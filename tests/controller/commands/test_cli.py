@@ -1,4 +1,4 @@
-"""The command line, as a person meets it."""
+"""Tests for the command line's help, usage errors, exit codes and shell completion."""
 
 import os
 import re
@@ -19,7 +19,7 @@ ROOT = Path(__file__).parents[3]
 
 
 def run(*arguments, environ, stdout=subprocess.DEVNULL):
-    """The exit code and what it says on standard error."""
+    """Run the program in a subprocess, and return its exit code and standard error."""
     done = subprocess.run(
         [sys.executable, "-m", "controller", *arguments],
         env={"PATH": os.environ["PATH"], "PYTHONPATH": str(ROOT), **environ},
@@ -35,7 +35,7 @@ def run(*arguments, environ, stdout=subprocess.DEVNULL):
 
 @pytest.fixture
 def usable(tmp_path):
-    """An environment without a mistake; its API server is not there."""
+    """Return valid environment variables that point to an unreachable API server and lldap."""
     kubeconfig(tmp_path / "kubeconfig", "http://127.0.0.1:1")
     return {
         "KUBECONFIG": str(tmp_path / "kubeconfig"),
@@ -47,11 +47,11 @@ def usable(tmp_path):
 
 
 def said(*arguments, **environ):
-    """Return the exit code, the output and the errors."""
+    """Run the program in this process, and return its exit code, stdout and stderr."""
     return tuple(run_cli(*arguments, program=PROGRAM, environ=environ))
 
 
-def test_help_says_which_commands_there_are_and_every_variable_but_the_password():
+def test_run_help_lists_flag_for_every_setting_except_admin_password():
     code, out, _ = said("--help")
     assert code == 0
     assert "run run the operator" in " ".join(out.split())
@@ -65,14 +65,14 @@ def test_help_says_which_commands_there_are_and_every_variable_but_the_password(
 @pytest.mark.parametrize(
     "arguments", [[], ["walk"], ["run", "--bogus"], ["run", "--lldap-ur=http://x"]]
 )
-def test_a_command_line_that_is_none_ends_with_2_and_one_line(arguments):
+def test_invalid_command_line_exits_2_with_one_line_error(arguments):
     code, _, err = said(*arguments)
     assert code == 2
     (line,) = err.splitlines()
     assert re.fullmatch(r"lldap-operator( run)?: .*; see lldap-operator( run)? --help", line)
 
 
-def test_mistakes_are_named_all_at_once_and_nothing_is_quoted_that_could_be_secret():
+def test_run_reports_all_configuration_errors_without_printing_password():
     flags = ("--workers=many", "--lldap-admin-password=hunter2222")
     code, out, err = said("run", *flags, LLDAP_URL="ldap://nowhere", LLDAP_INSTANC="x")
     assert (code, out) == (2, "")
@@ -83,7 +83,7 @@ def test_mistakes_are_named_all_at_once_and_nothing_is_quoted_that_could_be_secr
     assert "hunter2222" not in err
 
 
-def test_without_a_temporary_folder_it_ends_and_says_so(usable, tmp_path):
+def test_run_exits_2_and_names_tmpdir_without_usable_temporary_folder(usable, tmp_path):
     no_folder = "raise FileNotFoundError(2, 'No usable temporary directory found')"
     (tmp_path / "rbcl.py").write_text(no_folder)
     code, err = run("run", environ={**usable, "PYTHONPATH": f"{tmp_path}:{ROOT}"})
@@ -95,15 +95,18 @@ def test_without_a_temporary_folder_it_ends_and_says_so(usable, tmp_path):
 @pytest.mark.parametrize(
     ("arguments", "code"), [(["doctor"], 1), (["run", "--help"], 0), (["version"], 141)]
 )
-def test_a_reader_that_goes_away_gets_no_message_and_hides_no_failure(usable, arguments, code):
+def test_closed_stdout_pipe_prints_no_error_and_preserves_failing_exit_code(
+    usable, arguments, code
+):
     readable, writable = os.pipe()
     os.close(readable)
     with os.fdopen(writable, "wb") as stream:
         assert run(*arguments, environ=usable, stdout=stream) == (code, "")
 
 
-@needs_linux  # for /dev/full
-def test_a_disk_that_is_full_is_named_once(usable, tmp_path):
+# The test writes to /dev/full, which macOS lacks.
+@needs_linux
+def test_import_bootstrap_reports_full_disk_once_and_exits_3(usable, tmp_path):
     (tmp_path / "user-configs").mkdir()
     (tmp_path / "user-configs/a.json").write_text('{"id": "a", "email": "a@example.org"}')
     environ = {**usable, "LLDAP_VIRTUAL_GROUP_NAMESPACE": "lldap-operator"}
@@ -123,15 +126,16 @@ spec: {displayName: NAME}
 
 
 @pytest.mark.parametrize("arguments", [["validate", "-"], ["--version"], ["help", "plan"]])
-@needs_linux  # for /dev/full
-def test_output_that_is_lost_ends_with_3_whatever_the_command_found(arguments):
+# The test writes to /dev/full, which macOS lacks.
+@needs_linux
+def test_command_exits_3_when_stdout_cannot_be_written(arguments):
     with Path("/dev/full").open("wb") as full:
         code, err = run(*arguments, environ={}, stdout=full)
     lost = "lldap-operator: the output is incomplete: standard output: No space left on device\n"
     assert (code, err) == (3, lost)
 
 
-def test_options_may_stand_between_paths_and_before_the_command(tmp_path, monkeypatch):
+def test_options_are_accepted_between_paths_and_before_command_name(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     for name in ("a", "b", "c", "-d"):
         Path(f"{name}.yaml").write_text(GROUP.replace("NAME", name.strip("-")))
@@ -148,7 +152,7 @@ def test_options_may_stand_between_paths_and_before_the_command(tmp_path, monkey
         (["validate", "a", "--bogus", "b"], "unrecognized arguments: --bogus"),
     ],
 )
-def test_a_mistake_names_its_command_and_option(arguments, blamed):
+def test_usage_error_names_command_and_offending_option(arguments, blamed):
     code, out, err = said(*arguments)
     assert (code, out) == (2, "")
     assert err.startswith(f"lldap-operator {arguments[0]}: ")
@@ -156,7 +160,7 @@ def test_a_mistake_names_its_command_and_option(arguments, blamed):
 
 
 @pytest.mark.parametrize("command", sorted(COMMANDS.keys() - {"run"}))
-def test_help_has_the_own_options_and_two_examples_that_parse_on_one_screen(command):
+def test_command_help_fits_40_lines_and_has_two_valid_examples(command):
     code, out, _ = said("help", command, COLUMNS="80")
     assert (code, out) == said(command, "--help")[:2]
     assert len(out.splitlines()) <= 40
@@ -165,7 +169,7 @@ def test_help_has_the_own_options_and_two_examples_that_parse_on_one_screen(comm
     assert [_parser().parse_args(each.split()).command for each in examples] == [command] * 2
 
 
-def test_settings_that_the_help_hides_are_still_accepted():
+def test_parser_accepts_setting_flags_hidden_from_help():
     assert _parser().parse_args(["purge", "--user=a", "--workers=3"]).workers == "3"
 
 
@@ -182,13 +186,13 @@ def test_settings_that_the_help_hides_are_still_accepted():
         (["plan", ""], []),
     ],
 )
-def test_kubectl_is_told_how_to_complete_a_word(words, offered):
+def test_kubectl_completion_offers_matching_commands_flags_and_values(words, offered):
     program = "from controller.__main__ import complete; complete()"
     out = subprocess.check_output([sys.executable, "-c", program, *words], cwd=ROOT, text=True)
     assert out.split() == offered
 
 
-def test_bash_completes_with_the_printed_script(tmp_path):
+def test_bash_completion_script_completes_command_name(tmp_path):
     program = tmp_path / "lldap-operator"
     program.write_text(f'#!/bin/sh\nexec {sys.executable} -m controller "$@"\n')
     program.chmod(0o755)
@@ -203,12 +207,12 @@ def test_bash_completes_with_the_printed_script(tmp_path):
 
 
 @pytest.mark.parametrize("line", ["", "--context a", "-npeople help", "help --context=a"])
-def test_the_plugin_without_a_command_prints_the_help(line):
+def test_kubectl_plugin_prints_help_when_no_command_is_given(line):
     code, out, _ = run_cli(*line.split())
     assert (code, "reset-password" in out) == (0, True)
 
 
-def test_on_windows_one_sentence_names_the_systems_that_work(tmp_path):
+def test_cli_exits_2_and_names_supported_systems_on_windows(tmp_path):
     (tmp_path / "sitecustomize.py").write_text("import signal; del signal.SIGPIPE")
     code, err = run("version", environ={"PYTHONPATH": f"{tmp_path}:{ROOT}"})
     assert (code, err.count("\n"), "Linux, macOS or WSL" in err) == (2, 1, True)

@@ -1,4 +1,7 @@
-"""An empty value, as an unset shell variable gives, never widens what a command does."""
+"""Tests for options that are given an empty value.
+
+An unset shell variable, as in `--namespace "$NS"`, must not make a command act on more objects.
+"""
 
 import argparse
 
@@ -9,7 +12,7 @@ from controller.configuration.config import VARIABLES, ConfigError, detect, load
 from controller.configuration.values import Adoption
 
 
-def test_every_option_that_is_no_setting_refuses_an_empty_value(capsys):
+def test_every_command_specific_option_rejects_empty_value(capsys):
     (commands,) = (a for a in _parser()._actions if isinstance(a, argparse._SubParsersAction))
     tried = set()
     for name, parser in commands.choices.items():
@@ -24,12 +27,12 @@ def test_every_option_that_is_no_setting_refuses_an_empty_value(capsys):
 
 
 @pytest.mark.parametrize("name", ["watch_namespaces", "lldap_instance"])
-def test_a_setting_that_selects_refuses_an_empty_flag(name):
+def test_watch_namespaces_and_lldap_instance_flags_reject_empty_value(name):
     with pytest.raises(ConfigError, match="is empty"):
         load_some([name], {}, {name: ""}, detect({}, terminal=False))
 
 
-def test_another_empty_flag_does_not_undo_the_environment():
+def test_empty_adoption_flag_does_not_override_environment_variable():
     environ, flags = {"LLDAP_ADOPTION": "Never"}, {"lldap_adoption": ""}
     found = load_some(flags, environ, flags, detect({}, terminal=False))
     assert found["lldap_adoption"] is Adoption.NEVER

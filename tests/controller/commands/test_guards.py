@@ -1,4 +1,7 @@
-"""What the commands say and do about the guards of the setup for one admin."""
+"""Tests for how commands report and handle the safeguards of the `one-admin` setup.
+
+The safeguards include the recycle bin, the deletion delay and the guard against mass deletion.
+"""
 
 import pytest
 
@@ -36,12 +39,12 @@ def bed():
 
 
 def doctor(bed):
-    """What `doctor` says, if anything needs attention."""
+    """Return the findings of `doctor --strict`, or "" if the command exits with 0."""
     code, said = run_doctor(bed, "--strict")
     return said if code else ""
 
 
-def test_a_mass_deletion_is_loud_from_the_plan_until_it_is_confirmed(bed):
+def test_commands_report_mass_deletion_as_held_until_confirmed(bed):
     bed.start(settings=reconciler_settings(ONE_ADMIN), poll_seconds=0)
     assert doctor(bed) == ""
     said = planning.lines(bed, [BOSS], "--prune")
@@ -64,7 +67,7 @@ def test_a_mass_deletion_is_loud_from_the_plan_until_it_is_confirmed(bed):
     assert not Directory(bed).has_group("staff")
 
 
-def test_plan_counts_the_deletions_of_the_last_delay(bed):
+def test_plan_counts_recent_deletions_toward_mass_deletion_threshold(bed):
     for name in PEOPLE[:2]:
         bed.delete(USER, name)
     wait(bed, 200)
@@ -76,7 +79,7 @@ def test_plan_counts_the_deletions_of_the_last_delay(bed):
 @pytest.mark.parametrize(
     "spec", [None, {"disabled": True}, {"groups": []}, {"expiresAt": "2999-01-01"}], ids=str
 )
-def test_plan_marks_each_way_of_losing_the_last_admin(bed, spec):
+def test_plan_warns_when_change_would_remove_last_admin(bed, spec):
     files = OTHERS + ([BOSS | {"spec": BOSS["spec"] | spec}] if spec else [])
     first = planning.lines(bed, files, "--prune")[0]
     assert first.startswith("! boss")
@@ -86,7 +89,9 @@ def test_plan_marks_each_way_of_losing_the_last_admin(bed, spec):
 
 
 @pytest.mark.parametrize("may_read_secrets", [True, False])
-def test_plan_names_the_secret_that_a_rename_deletes(bed, may_read_secrets):
+def test_plan_reports_deletion_of_generated_secret_when_user_object_is_renamed(
+    bed, may_read_secrets
+):
     def answer(call):
         if "secrets" in call.path and not may_read_secrets:
             return status_answer(403, "Forbidden")
@@ -101,7 +106,7 @@ def test_plan_names_the_secret_that_a_rename_deletes(bed, may_read_secrets):
     assert said[-1].endswith("1 to delete")
 
 
-def test_recreate_brings_back_one_account_or_all_that_were_deleted_in_lldap(bed):
+def test_recreate_restores_named_or_all_accounts_deleted_in_lldap(bed):
     for name in PEOPLE:
         Directory(bed).delete_user(name)
     wait(bed)
@@ -117,7 +122,7 @@ def test_recreate_brings_back_one_account_or_all_that_were_deleted_in_lldap(bed)
     assert Directory(bed).members("staff") == set(PEOPLE)
 
 
-def test_doctor_lists_an_undone_change_until_the_edit_is_made_or_a_week_is_over(bed):
+def test_doctor_reports_reverted_group_removal_until_spec_is_edited_or_week_passes(bed):
     for name in ("ann", "ben"):
         Directory(bed).remove(name, "staff")
     wait(bed)
@@ -132,7 +137,7 @@ def test_doctor_lists_an_undone_change_until_the_edit_is_made_or_a_week_is_over(
 
 
 @pytest.mark.parametrize("policy", ["Ignore", "GenerateOnce"])
-def test_doctor_names_an_enabled_account_whose_password_was_destroyed(bed, policy):
+def test_doctor_reports_reenabled_account_until_new_password_is_set(bed, policy):
     for disabled in (True, False):
         planning.apply(bed, [person("ann", disabled=disabled, passwordPolicy=policy)])
     assert doctor(bed).splitlines()[0].endswith(" ann")
@@ -141,7 +146,7 @@ def test_doctor_names_an_enabled_account_whose_password_was_destroyed(bed, polic
     assert doctor(bed) == ""
 
 
-def test_doctor_names_an_application_that_lost_its_group(bed):
+def test_doctor_reports_application_account_that_lost_its_only_group(bed):
     bed.user("app", passwordPolicy="Generate")
     bed.membership("app", "lldap_strict_readonly", name="reads")
     wait(bed)
@@ -151,7 +156,7 @@ def test_doctor_names_an_application_that_lost_its_group(bed):
     assert "app (in no group)" in doctor(bed)
 
 
-def test_doctor_starts_with_the_setting_that_an_upgrade_has_lost(bed):
+def test_doctor_reports_changed_virtual_group_namespace_as_first_finding(bed):
     bed.start()
     wait(bed)
     assert doctor(bed).startswith(
@@ -162,7 +167,7 @@ def test_doctor_starts_with_the_setting_that_an_upgrade_has_lost(bed):
 @pytest.mark.parametrize(
     ("fault", "restarts"), [("down", False), ("down", True), ("password", True)]
 )
-def test_doctor_shows_that_the_running_operator_cannot_use_lldap(bed, fault, restarts):
+def test_doctor_reports_when_running_operator_cannot_reach_or_log_in_to_lldap(bed, fault, restarts):
     def check():
         findings, deployment = (
             Findings(),
@@ -195,7 +200,7 @@ def test_doctor_shows_that_the_running_operator_cannot_use_lldap(bed, fault, res
     assert not check()
 
 
-def test_an_account_that_got_a_password_after_its_object_is_not_called_disabled(bed):
+def test_retained_account_is_no_longer_listed_as_disabled_after_password_is_set(bed):
     planning.apply(bed, [person("ann", disabled=True, deletionPolicy="Retain")])
     bed.delete(USER, "ann")
     wait(bed)
@@ -208,7 +213,7 @@ def test_an_account_that_got_a_password_after_its_object_is_not_called_disabled(
     assert "they can still log in: ann" in doctor(bed)
 
 
-def test_whatever_is_given_the_name_of_a_group_in_the_bin_says_that_it_is_there(bed):
+def test_commands_and_conditions_say_when_referenced_group_is_in_recycle_bin(bed):
     uuid = Directory(bed).group_uuid("staff")
     bed.delete(GROUP, "staff")
     bed.user("far", "auth", groups=["staff"])
@@ -226,7 +231,7 @@ def test_whatever_is_given_the_name_of_a_group_in_the_bin_says_that_it_is_there(
     assert purge(bed, group=f"recycle-bin-{uuid}")[0] == 0
 
 
-def test_purging_the_last_holder_deletes_the_attribute_that_waited_for_it(bed):
+def test_purge_completes_attribute_deletion_after_last_account_with_value_is_purged(bed):
     bed.schema("room", deletionPolicy="Delete")
     planning.apply(bed, [person(each, attributes=attributes(room=["7"])) for each in PEOPLE])
     for name in PEOPLE:
@@ -239,14 +244,14 @@ def test_purging_the_last_holder_deletes_the_attribute_that_waited_for_it(bed):
     assert "user attribute room" not in Directory(bed).dump()
 
 
-def test_a_lock_out_that_a_pause_holds_up_is_reported(bed):
+def test_doctor_reports_disabled_user_that_can_still_log_in_while_paused(bed):
     bed.annotate(USER, "ann", PAUSED_ANNOTATION)
     planning.apply(bed, [person("ann", disabled=True)])
     assert "but can still log in: ann" in doctor(bed)
     assert count_pending_lock_outs(bed.operator.reconcilers.cache_view()) == 1
 
 
-def test_an_undone_address_needs_attention_until_the_file_has_it(bed):
+def test_doctor_reports_reverted_email_change_until_spec_email_is_updated(bed):
     Directory(bed).edit("ann", mail="new@example.org")
     wait(bed)
     assert "for the address, which was not recorded, and write it into spec.email" in doctor(bed)
@@ -254,13 +259,13 @@ def test_an_undone_address_needs_attention_until_the_file_has_it(bed):
     assert doctor(bed) == ""
 
 
-def test_plan_warns_of_a_lock_out_that_the_file_lacks(bed):
+def test_plan_warns_when_user_is_disabled_in_cluster_but_not_in_manifest(bed):
     assert command(bed, "disable", "ann", "--yes")[0] == 0
     assert "but its file does not say so" in planning.plan(bed, OTHERS)[1]
     assert planning.lines(bed, [person("ann", disabled=True)]) == ["nothing to do"]
 
 
-def test_doctor_names_a_deleted_namespace_and_plan_blames_nobody(bed):
+def test_doctor_advises_recreating_deleted_namespace_and_plan_reports_no_undone_change(bed):
     bed.delete_namespace("people")
     wait(bed)
     assert "`kubectl create namespace people`" in command(bed, "doctor")[1]
@@ -268,7 +273,7 @@ def test_doctor_names_a_deleted_namespace_and_plan_blames_nobody(bed):
     assert "undid" not in planning.plan(bed, [admins, BOSS])[1]
 
 
-def test_a_reset_waits_through_an_outage_that_begins_halfway(bed):
+def test_reset_password_waits_and_succeeds_when_lldap_goes_down_midway(bed):
     def fail_for_a_while(call, forward):
         is_down = not has_own_password(bed, "ann") and bed.clock.monotonic() < end
         return refuse(call, forward) if is_down else forward(call)

@@ -1,4 +1,4 @@
-"""`--version` and `--help` answer without loading the operator."""
+"""Tests that `--version` and `--help` work without importing the operator's modules."""
 
 import subprocess
 import sys
@@ -21,7 +21,9 @@ finally:
 
 
 @pytest.mark.parametrize("line", ["--version", "--help", "-h", "plan -n a --help"])
-def test_it_says_what_the_whole_parser_says_and_imports_no_command(line, capsys, monkeypatch):
+def test_help_and_version_match_full_parser_without_importing_command_modules(
+    line, capsys, monkeypatch
+):
     monkeypatch.setenv("COLUMNS", "100")
     with pytest.raises(SystemExit):
         new_parser().parse_args(line.split())

@@ -1,4 +1,8 @@
-"""`lldap-operator release`: objects and accounts are let go, and both stay."""
+"""Tests for `lldap-operator release`.
+
+The command removes the operator's finalizers, status and owner attributes. It keeps the Kubernetes
+objects and the lldap accounts.
+"""
 
 import pytest
 
@@ -15,7 +19,7 @@ from tests.support.kubectl import APPLY
 
 @pytest.fixture
 def bed():
-    """Objects of all kinds that are Ready, and an operator that is gone."""
+    """Return a test bed with Ready objects of all four kinds."""
     bed = Bed()
     bed.schema("badge")
     bed.user("alice", attributes=[{"name": "badge", "value": ["7"]}])
@@ -29,7 +33,8 @@ def bed():
     return bed
 
 
-STAFF = "4"  # the id of the group in lldap
+# This is the id that lldap gives to the group "staff".
+STAFF = "4"
 OBJECTS = [
     ("LldapAttributeSchema", "user-badge"),
     ("LldapUser", "alice"),
@@ -40,7 +45,11 @@ OBJECTS = [
 
 @pytest.fixture
 def release(bed, monkeypatch):
-    """Runs the command on the servers of the bed: the exit code, and what it says of each thing."""
+    """Return a function that runs `release` and returns the exit code and the output lines.
+
+    With `marks=True`, the command gets lldap's URL and password, so that it can also remove owner
+    attributes.
+    """
 
     monkeypatch.setattr(connections, "PAGE", 2)
 
@@ -79,7 +88,7 @@ def marked(bed):
         }
 
 
-def test_every_object_loses_finalizer_and_status_and_stays(bed, release):
+def test_release_clears_finalizer_and_status_but_keeps_objects(bed, release):
     code, lines = release()
     assert code == 0
     for kind, name in [*OBJECTS, ("LldapUser", "bob")]:
@@ -88,13 +97,13 @@ def test_every_object_loses_finalizer_and_status_and_stays(bed, release):
         assert not obj["metadata"].get("finalizers")
         assert obj["status"] == UNTOUCHED
         assert f"{kind} {namespace}/{name} released" in lines
-    # The three objects of the built-in groups had a status too.
+    # The total also counts bob and the three LldapGroups for lldap's built-in groups.
     assert lines[-1] == f"objects and owner attributes released: {len(OBJECTS) + 1 + 3}"
     assert "LLDAP_URL is not set: the owner attributes in lldap stay as they are" in lines
     assert mutations(bed) == []
 
 
-def test_objects_that_are_being_deleted_go(bed, release):
+def test_release_lets_terminating_objects_finish_deletion_without_changing_lldap(bed, release):
     for kind, name in OBJECTS:
         bed.delete(kind, name)
         assert bed.exists(kind, name)
@@ -103,7 +112,7 @@ def test_objects_that_are_being_deleted_go(bed, release):
     assert mutations(bed) == []
 
 
-def test_of_one_namespace_the_others_stay_as_they_are(bed, release):
+def test_release_with_namespace_leaves_other_namespaces_unchanged(bed, release):
     before = bed.get("LldapUser", "alice")
     _, lines = release("--namespace", "team-b", marks=True)
     assert lines[:2] == [
@@ -114,7 +123,7 @@ def test_of_one_namespace_the_others_stay_as_they_are(bed, release):
     assert marked(bed) == {"alice", "4"}
 
 
-def test_a_dry_run_says_the_same_and_writes_nothing(bed, release):
+def test_release_dry_run_lists_changes_and_writes_nothing(bed, release):
     before = bed.get("LldapUser", "alice")
     code, lines = release("--all", "--dry-run", marks=True)
     assert code == 0
@@ -125,7 +134,7 @@ def test_a_dry_run_says_the_same_and_writes_nothing(bed, release):
     assert mutations(bed) == []
 
 
-def test_finalizers_and_conditions_of_others_stay(bed, release):
+def test_release_keeps_finalizers_and_conditions_of_other_controllers(bed, release):
     ours = bed.get("LldapUser", "alice")["metadata"]["finalizers"]
     bed.merge("LldapUser", "alice", {"metadata": {"finalizers": ["example.org/theirs", *ours]}})
     theirs = {
@@ -149,7 +158,7 @@ def test_finalizers_and_conditions_of_others_stay(bed, release):
     assert alice["status"] == {"conditions": [theirs]}
 
 
-def test_objects_of_another_instance_are_not_touched(bed, release):
+def test_release_skips_objects_of_another_operator_instance(bed, release):
     bed.user("carol", labels={INSTANCE_LABEL: "other"})
     bed.merge("LldapUser", "carol", {"metadata": {"finalizers": [LLDAP_USER.finalizer]}})
     bed.forge("LldapUser", "carol", {"instance": "other"})
@@ -159,13 +168,13 @@ def test_objects_of_another_instance_are_not_touched(bed, release):
     assert not bed.get("LldapUser", "carol")["metadata"].get("finalizers")
 
 
-def test_an_object_that_has_only_the_finalizer_is_let_go(bed, release):
+def test_release_removes_finalizer_from_object_without_status(bed, release):
     bed.forge("LldapGroup", "staff", None)
     release()
     assert not bed.get("LldapGroup", "staff")["metadata"].get("finalizers")
 
 
-def test_what_the_api_server_refuses_shows_in_the_exit_code_and_the_rest_goes_on(bed, release):
+def test_release_continues_and_exits_1_when_patch_of_an_object_is_forbidden(bed, release):
     patch = bed.admin.patch
 
     def refusing(path, *arguments, **options):
@@ -181,7 +190,7 @@ def test_what_the_api_server_refuses_shows_in_the_exit_code_and_the_rest_goes_on
     assert lines[-1].startswith("objects that still have the finalizer: 1")
 
 
-def test_an_object_that_changes_meanwhile_is_left_for_the_next_time(bed, release):
+def test_release_skips_concurrently_changed_object_until_next_run(bed, release):
     patch = bed.admin.patch
 
     def late(path, *arguments, **options):
@@ -199,17 +208,17 @@ def test_an_object_that_changes_meanwhile_is_left_for_the_next_time(bed, release
     assert bed.get("LldapUser", "alice")["status"] == UNTOUCHED
 
 
-def test_a_namespace_that_is_none_is_a_mistake_and_one_without_objects_is_not(release):
+def test_release_exits_2_for_missing_namespace_and_0_when_no_object_matches(release):
     code, lines = release("--namespace", "nosuch")
     assert (code, lines[-1]) == (2, "there is no namespace nosuch: nothing was released")
     code, lines = release("--namespace", "team-b", "--moved")
     assert (code, lines[-1]) == (0, "objects and owner attributes released: 0")
 
 
-# --- lldap -----------------------------------------------------------------------------------
+# --- Removing owner attributes from lldap ----------------------------------------------------
 
 
-def test_marks_go_and_nothing_else_changes_in_lldap(bed, release):
+def test_release_removes_only_owner_attributes_from_lldap(bed, release):
     before = bed.lldap.snapshot()
     code, lines = release(marks=True)
     assert code == 0
@@ -232,12 +241,12 @@ def test_marks_go_and_nothing_else_changes_in_lldap(bed, release):
 
 
 @pytest.mark.parametrize("other", [{"LLDAP_INSTANCE": "other"}, {"LLDAP_CLUSTER_ID": "another"}])
-def test_marks_of_other_instances_and_clusters_stay(bed, release, other):
+def test_release_keeps_owner_attributes_of_other_instances_and_clusters(bed, release, other):
     release(marks=True, **other)
     assert mutations(bed) == []
 
 
-def test_a_mark_that_changed_since_the_bulk_read_stays(bed, release):
+def test_release_keeps_owner_attribute_that_changed_concurrently(bed, release):
     def changes(call, forward):
         with bed.lldap.database() as store:
             store.state.users.rows["alice"].attributes[MARK_ATTRIBUTE] = ["invite default x/y"]
@@ -248,7 +257,7 @@ def test_a_mark_that_changed_since_the_bulk_read_stays(bed, release):
     assert marked(bed) == {"alice", "bob"}
 
 
-def test_an_lldap_that_is_gone_holds_nothing_up(bed, release):
+def test_release_still_releases_objects_and_exits_1_when_lldap_is_down(bed, release):
     bed.lldap.hooks.append(refuse)
     code, lines = release(marks=True)
     assert code == 1
@@ -257,7 +266,7 @@ def test_an_lldap_that_is_gone_holds_nothing_up(bed, release):
     assert lines[-1].startswith("owner attributes are left in lldap")
 
 
-def test_after_a_refused_login_a_second_run_finishes_the_work(bed, release):
+def test_second_release_removes_owner_attributes_left_after_failed_lldap_login(bed, release):
     assert release(marks=True, LLDAP_ADMIN_PASSWORD="wrong")[0] == 1
     assert marked(bed) == {"alice", "bob", STAFF}
     assert release(marks=True)[0] == 0
@@ -275,7 +284,9 @@ def test_after_a_refused_login_a_second_run_finishes_the_work(bed, release):
         ("--all --dry-run", {"alice", "bob", STAFF, "here", "other", "foreign"}),
     ],
 )
-def test_unused_invitations_of_the_namespace_are_withdrawn(bed, release, words, left):
+def test_release_withdraws_unused_adoption_invitations_only_in_selected_scope(
+    bed, release, words, left
+):
     directory = Directory(bed)
     invited = {"here": "default team-a", "other": "default nowhere", "foreign": "second team-a"}
     for name, place in invited.items():
@@ -287,17 +298,18 @@ def test_unused_invitations_of_the_namespace_are_withdrawn(bed, release, words, 
     assert is_held == (STAFF in left)
 
 
-def test_what_is_released_can_be_taken_up_again(bed, release):
+def test_restarted_operator_adopts_released_user_again(bed, release):
     release(marks=True)
     bed.start()
     bed.run(30)
     assert bed.ready("LldapUser", "alice") == ("True", "Verified")
-    # A group that has members is adopted from the operator's own namespace only.
+    # The group is not adopted again, because it has members and the LldapGroup is outside the
+    # operator's own namespace.
     assert bed.ready("LldapGroup", "staff") == ("False", "NotAdopted")
     assert LLDAP_GROUP.finalizer in bed.get("LldapGroup", "staff")["metadata"]["finalizers"]
 
 
-# --- what moved to another instance ----------------------------------------------------------
+# --- Objects that were moved to another operator instance ------------------------------------
 
 COMMAND = "kubectl lldap release --lldap-instance default --namespace team-a --moved"
 MOVED = COMMAND.split()[3:]
@@ -305,12 +317,14 @@ MOVED = COMMAND.split()[3:]
 
 @pytest.fixture
 def moved(bed):
-    """Alice's object says by its label that she is of another instance by now."""
+    """Relabel the LldapUser alice so that it belongs to the operator instance "other"."""
     bed.merge("LldapUser", "alice", {"metadata": {"labels": {INSTANCE_LABEL: "other"}}})
     return bed
 
 
-def test_only_what_moved_is_released_and_its_mark_goes_also_afterwards(moved, release):
+def test_release_with_moved_flag_releases_only_objects_relabelled_to_another_instance(
+    moved, release
+):
     assert release(*MOVED)[1][1:-1] == ["LldapUser team-a/alice released"]
     assert moved.get("LldapUser", "alice")["status"] == UNTOUCHED
     staff = moved.get("LldapGroup", "staff")
@@ -325,7 +339,7 @@ def test_only_what_moved_is_released_and_its_mark_goes_also_afterwards(moved, re
     )
 
 
-def test_a_mark_that_was_left_is_named_as_the_objects_own_with_the_command(moved, release):
+def test_conflict_message_advises_release_when_former_instance_still_owns_account(moved, release):
     release(*MOVED)
     moved.start(settings={"instance": "other"})
     moved.run(15)
@@ -337,12 +351,13 @@ def test_a_mark_that_was_left_is_named_as_the_objects_own_with_the_command(moved
     assert message.endswith(f"`{COMMAND} --object lldapuser/alice`")
 
     release(*MOVED, marks=True)
-    moved.user("alice", labels={INSTANCE_LABEL: "other"})  # the schema of badge did not move
+    # Drop alice's attribute "badge", because its LldapAttributeSchema stayed with the old instance.
+    moved.user("alice", labels={INSTANCE_LABEL: "other"})
     moved.run(700, step=10)
     assert moved.ready("LldapUser", "alice") == ("True", "Verified")
 
 
-def test_an_object_that_is_held_says_the_very_command(moved):
+def test_held_by_other_instance_message_contains_exact_release_command(moved):
     moved.start(settings={"instance": "other"})
     moved.run(15)
     assert moved.ready("LldapUser", "alice") == ("False", "HeldByOtherInstance")

@@ -1,4 +1,4 @@
-"""From a configuration to a process: what is connected to what, and nothing begins by itself."""
+"""Tests for `Assembly`, which builds the operator's components from the configuration."""
 
 import socket
 import threading
@@ -54,7 +54,7 @@ USER = Resource(
 )
 
 
-def test_nothing_begins_and_nothing_is_asked_when_a_process_is_put_together(environ):
+def test_assembling_manager_registers_health_checks_without_starting_threads(environ):
     before = set(threading.enumerate())
     manager = assembly(environ).manager()
     assert set(threading.enumerate()) == before
@@ -72,7 +72,7 @@ def test_nothing_begins_and_nothing_is_asked_when_a_process_is_put_together(envi
 
 @pytest.fixture
 def server(environ):
-    """An API server that answers the same to everything; `environ` leads there."""
+    """Start a fake API server with a fixed response, and point the kubeconfig at that server."""
     with RawServer(serve(lambda peer: peer.answer(ANSWER))) as server:
         kubeconfig = Path(environ["KUBECONFIG"])
         kubeconfig.write_text(kubeconfig.read_text().replace("http://127.0.0.1:1", server.url))
@@ -83,7 +83,7 @@ def requests_of(server):
     return [first.split("?")[0] for first, _, _ in server.requests]
 
 
-def test_a_replica_that_does_not_lead_writes_nothing_but_events(environ, server):
+def test_non_leader_replica_can_read_and_post_events_but_not_write_status(environ, server):
     made = assembly(environ)
     operator = made._operator("cluster-1", NO_EVENTS)
     kube = operator.kube
@@ -91,13 +91,14 @@ def test_a_replica_that_does_not_lead_writes_nothing_but_events(environ, server)
         kube.apply_status(USER, {})
     assert operator._parts.session._before_write == made._elector.check_lease
     assert requests_of(server) == []
-    kube.namespace("lldap-operator")  # reading is free
+    # A replica does not need to be the leader to read objects or to post events.
+    kube.namespace("lldap-operator")
     made._unchecked.post("/apis/events.k8s.io/v1/namespaces/x/events", {})
     assert [each.split(" ")[0] for each in requests_of(server)] == ["GET", "POST"]
     made._api.close()
 
 
-def test_without_an_election_writes_pass_from_the_first_step_on(environ, server):
+def test_writes_are_allowed_after_first_elector_step_when_leader_election_is_off(environ, server):
     made = assembly({**environ, "LEADER_ELECT": "false"})
     kube = made._operator("cluster-1", NO_EVENTS).kube
     assert isinstance(made._elector, NoElection)
@@ -110,23 +111,24 @@ def test_without_an_election_writes_pass_from_the_first_step_on(environ, server)
     made._api.close()
 
 
-def test_a_hash_key_that_goes_before_the_api_server_answers_stays_in_use(environ):
+def test_hash_key_stays_in_use_when_key_file_is_deleted_during_startup(environ):
     made = assembly(environ)
     Path(environ["LLDAP_PASSWORD_HASH_KEY_FILE"]).unlink()
     assert made._operator("cluster-1", NO_EVENTS)._parts.hash_key == b"k" * 32
 
 
-def test_the_metrics_follow_the_operator(environ):
+def test_metrics_page_exposes_initial_gauges_of_assembled_operator(environ):
     made = assembly(environ)
     made._operator("cluster-1", NO_EVENTS)
     page = generate_latest(made._metrics.registry).decode()
-    assert "lldap_operator_gate_open 1.0" in page  # it does not lead: no work waits
+    # This replica is not the leader, so it has no work that waits for lldap and reports 1.
+    assert "lldap_operator_gate_open 1.0" in page
     assert "lldap_operator_mirror_age_seconds NaN" in page
     assert "lldap_operator_dead_marks 0.0" in page
     assert 'controller_runtime_max_concurrent_reconciles{controller="LldapUser"} 16.0' in page
 
 
-def test_an_address_that_somebody_listens_on_is_a_mistake_and_closes_the_others(environ):
+def test_health_address_already_in_use_raises_config_error(environ):
     with socket.create_server(("127.0.0.1", 0)) as taken:
         address = f"127.0.0.1:{taken.getsockname()[1]}"
         config = load({**environ, "HEALTH_ADDRESS": address}, {}, {})

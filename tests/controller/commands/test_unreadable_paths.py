@@ -1,4 +1,7 @@
-"""A path without access never counts as absent, which it does for pathlib since Python 3.14."""
+"""Tests that commands report an inaccessible path instead of treating the path as missing.
+
+Since Python 3.14, `Path.exists()` and similar methods return False when permission is denied.
+"""
 
 import errno
 import os
@@ -19,7 +22,9 @@ from tests.support.commandline import run_cli
         ("doctor --kubeconfig accounts/config", "accounts/config"),
     ],
 )
-def test_a_command_names_the_path_and_fails(tmp_path, monkeypatch, line, forbidden):
+def test_command_fails_and_names_path_when_permission_is_denied(
+    tmp_path, monkeypatch, line, forbidden
+):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("LLDAP_VIRTUAL_GROUP_NAMESPACE", "lldap-operator")
     for folder in ("accounts/people", "old/user-configs"):
@@ -27,7 +32,8 @@ def test_a_command_names_the_path_and_fails(tmp_path, monkeypatch, line, forbidd
     Path("old/user-configs/a.json").write_text('{"id": "a", "email": "a@example.org"}')
     real_stat = os.stat
 
-    def stat(path, **options):  # A mode of 0 would not stop root.
+    # Fake the error, because `chmod 0` would have no effect when the tests run as root.
+    def stat(path, **options):
         if str(path) == forbidden:
             raise PermissionError(errno.EACCES, "Permission denied", forbidden)
         return real_stat(path, **options)

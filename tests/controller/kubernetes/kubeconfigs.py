@@ -1,4 +1,4 @@
-"""Kubeconfig files, and a server that checks the token which they lead to."""
+"""Helpers that write kubeconfig files and run a server that checks bearer tokens."""
 
 import yaml
 
@@ -28,7 +28,10 @@ TRUSTED = {"certificate-authority": "cert.pem"}
 
 
 def only(folder, token):
-    """A server that takes one token, which `token` reads. Its certificate is in `folder`."""
+    """Return a TLS server that accepts only the bearer token that `token()` currently returns.
+
+    The server's certificate is written to `folder`.
+    """
 
     def answer(peer):
         good = peer.requests[-1][1].get("authorization") == f"Bearer {token()}"

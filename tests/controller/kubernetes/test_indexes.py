@@ -1,4 +1,4 @@
-"""Under what an object is found, whatever stands in it."""
+"""Tests for the index functions of the informer cache, with valid and malformed objects."""
 
 import pytest
 from hypothesis import example, given
@@ -22,7 +22,7 @@ def found_under(kind, spec, label="default"):
     return {name: list(of(obj)) for name, of in indexes(kind, "default").items()}
 
 
-def test_a_user_is_found_by_its_id_its_secret_and_its_attributes():
+def test_user_is_indexed_by_username_secret_and_attributes():
     spec = {
         "username": "Alice.Smith",
         "passwordSecretRef": {"name": "s", "key": "k"},
@@ -39,12 +39,12 @@ def test_a_user_is_found_by_its_id_its_secret_and_its_attributes():
     }
 
 
-def test_ids_are_folded_as_ascii_and_group_names_as_unicode():
+def test_index_lowercases_usernames_as_ascii_and_group_names_as_unicode():
     assert found_under(LLDAP_USER, {"username": "ÄNNE"})["target"] == ["Änne"]
     assert found_under(LLDAP_GROUP, {"displayName": "ÄRZTE"})["target"] == ["ärzte"]
 
 
-def test_a_membership_is_found_by_its_ends_and_its_pair():
+def test_membership_is_indexed_by_user_group_and_user_group_pair():
     spec = {"userName": "Alice", "groupName": "Team"}
     assert found_under(LLDAP_MEMBERSHIP, spec) == {
         "target": [pair("alice", "team")],
@@ -57,13 +57,13 @@ def test_a_membership_is_found_by_its_ends_and_its_pair():
 @pytest.mark.parametrize(
     ("policy", "expected"), [("Manage", ["a/s"]), ("InitialOnly", ["a/s"]), ("Ignore", [])]
 )
-def test_a_password_that_is_nobodys_business_has_no_secret(policy, expected):
+def test_user_is_indexed_by_secret_unless_password_policy_is_ignore(policy, expected):
     spec = {"username": "a", "passwordPolicy": policy, "passwordSecretRef": {"name": "s"}}
     assert found_under(LLDAP_USER, spec)["secret"] == expected
 
 
 @pytest.mark.parametrize("kind", KINDS)
-def test_objects_of_other_instances_are_in_no_index(kind):
+def test_objects_of_other_operator_instances_are_not_indexed(kind):
     spec = {
         "username": "a",
         "displayName": "a",
@@ -99,14 +99,14 @@ FIELDS = [
 
 @given(st.sampled_from(KINDS), VALUES | st.dictionaries(st.sampled_from(FIELDS), VALUES))
 @example(LLDAP_USER, "text")
-def test_an_object_that_breaks_its_crd_is_found_under_texts_or_not_at_all(kind, spec):
-    """They run under the store's lock: one that raised would end the informer."""
+def test_index_functions_return_only_strings_for_malformed_spec(kind, spec):
+    """Index functions run inside the informer's store, so an exception would stop the informer."""
     for values in found_under(kind, spec).values():
         assert all(isinstance(value, str) for value in values)
 
 
 @pytest.mark.parametrize("kind", KINDS)
-def test_an_object_of_nothing_but_metadata_is_found_nowhere(kind):
+def test_object_without_spec_is_not_indexed(kind):
     objects = [{"metadata": {}}, {"metadata": {"labels": None}}]
     for obj in objects:
         assert not any(list(of(obj)) for of in indexes(kind, "default").values())

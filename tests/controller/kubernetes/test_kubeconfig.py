@@ -1,4 +1,4 @@
-"""Kubeconfigs as people have them: files, plugins, certificates and proxies."""
+"""Tests for loading kubeconfigs, including exec plugins, certificates and proxies."""
 
 import base64
 import json
@@ -49,7 +49,7 @@ def connected(file, **options):
     ],
     ids=["CRLF", "byte order mark", "JSON", "--- at the end"],
 )
-def test_a_file_is_read_as_people_save_it(file, content):
+def test_kubeconfig_loads_with_crlf_bom_json_or_trailing_separator(file, content):
     file.write_bytes(content)
     assert host_of(file) == "127.0.0.1:1"
 
@@ -75,21 +75,21 @@ def test_a_file_is_read_as_people_save_it(file, content):
         pytest.param("S3cr3t", "\n      " + "- " * 2000, "cannot be read", id="deep"),
     ],
 )
-def test_a_mistake_is_named_and_no_credential_quoted(file, right, wrong, said):
+def test_kubeconfig_error_describes_problem_without_quoting_credentials(file, right, wrong, said):
     file.write_text(GOOD.replace(right, wrong), encoding="latin-1")
     with pytest.raises(ConfigError, match=said) as caught:
         host_of(file)
     assert "S3cr3t" not in str(caught.value).replace(str(file), "")
 
 
-def test_of_several_files_the_first_that_names_a_context_counts(file, tmp_path):
+def test_first_file_with_current_context_wins_in_kubeconfig_list(file, tmp_path):
     file.write_text(GOOD)
     (tmp_path / "empty").touch()
     other = kubeconfig(tmp_path / "other", "http://127.0.0.1:2")
     assert host_of(f"{tmp_path}/none:{tmp_path}/empty::{file}:{other}") == "127.0.0.1:1"
 
 
-def test_new_credentials_never_come_from_another_context(file, tmp_path):
+def test_credential_reload_fails_when_original_context_is_gone(file, tmp_path):
     with only(tmp_path, lambda: "new") as server:
         with connected(kubeconfig(file, server.url, {"token": "old"}, **TRUSTED)) as transport:
             file.write_text(GOOD)
@@ -99,14 +99,17 @@ def test_new_credentials_never_come_from_another_context(file, tmp_path):
 
 
 def plugin(folder, **status):
-    """A user whose plugin gives `status`, and adds its working folder to `runs`."""
+    """Return a kubeconfig user whose exec plugin prints an ExecCredential with `status`.
+
+    Each run of the plugin appends its working directory to the file `runs` in `folder`.
+    """
     answer = {"apiVersion": V1, "kind": "ExecCredential", "status": status}
     (folder / "answer").write_text(json.dumps(answer))
     script = f"pwd >>{folder}/runs; cat {folder}/answer"
     return {"exec": {"apiVersion": V1, "command": "sh", "args": ["-c", script]}}
 
 
-def test_a_plugin_runs_once_for_each_token_however_short_it_lives(file, tmp_path):
+def test_exec_plugin_runs_again_only_after_token_expires(file, tmp_path):
     user = plugin(tmp_path, token="first", expirationTimestamp="1970-01-01T00:01:00Z")
     now = Mock(return_value=59.0)
     with (
@@ -130,7 +133,7 @@ def test_a_plugin_runs_once_for_each_token_however_short_it_lives(file, tmp_path
         ({"token": "inline", "tokenFile": "missing"}, "Bearer inline"),
     ],
 )
-def test_credentials_are_chosen_as_kubectl_does(file, tmp_path, user, header):
+def test_authorization_header_follows_kubectl_credential_precedence(file, tmp_path, user, header):
     (tmp_path / "token").write_text("from-file\n")
     assert authorization(file, user) == header
 
@@ -144,7 +147,7 @@ def authorization(file, user, **cluster):
     return server.requests[0][1].get("authorization")
 
 
-def test_an_empty_inline_certificate_does_not_hide_the_file(file):
+def test_ca_file_is_used_when_inline_certificate_data_is_empty(file):
     empty = {"certificate-authority-data": ""}
     assert authorization(file, {"token": "t", "client-key-data": ""}, **empty) == "Bearer t"
 
@@ -161,7 +164,7 @@ def test_an_empty_inline_certificate_does_not_hide_the_file(file):
     ids=lambda user: next(iter(user)),
 )
 @pytest.mark.parametrize("scheme", ["http", "HTTP"])
-def test_no_credential_goes_to_a_server_without_tls(file, caplog, user, scheme):
+def test_credentials_are_not_sent_to_server_without_tls(file, caplog, user, scheme):
     with RawServer(serve(Peer.answer)) as server:
         kubeconfig(file, server.url.replace("http", scheme), {**user, "as": "ann"})
         before = file.read_bytes()
@@ -173,7 +176,7 @@ def test_no_credential_goes_to_a_server_without_tls(file, caplog, user, scheme):
     assert file.read_bytes() == before
 
 
-def test_a_plugin_is_found_beside_the_kubeconfig_and_runs_in_the_current_folder(
+def test_exec_plugin_resolves_relative_to_kubeconfig_and_runs_in_current_directory(
     file, tmp_path, monkeypatch
 ):
     user = plugin(tmp_path, token="t")
@@ -207,7 +210,7 @@ def test_certificates_are_loaded_once_and_again_when_their_file_changes(
 
 
 @pytest.mark.parametrize("by_plugin", [None, {}, {"token": ""}, {"token": "t"}], ids=str)
-def test_inline_certificates_need_no_file_later_and_leave_none(
+def test_inline_certificates_leave_no_temporary_files_after_connect(
     file, tmp_path, monkeypatch, by_plugin
 ):
     own, temporary = Certificate(tmp_path), tmp_path / "tmp"
@@ -238,7 +241,9 @@ def test_inline_certificates_need_no_file_later_and_leave_none(
         ({"insecure-skip-tls-verify": True}, True),
     ],
 )
-def test_a_server_is_trusted_as_the_kubeconfig_says(file, tmp_path, cluster, trusted):
+def test_server_certificate_is_verified_according_to_kubeconfig_tls_fields(
+    file, tmp_path, cluster, trusted
+):
     with (
         RawServer(serve(Peer.answer), Certificate(tmp_path).context()) as server,
         connected(kubeconfig(file, server.url, **cluster)) as transport,
@@ -269,13 +274,13 @@ PROXY_CASES = [
 
 
 @pytest.mark.parametrize(("host", "no_proxy", "is_proxied"), PROXY_CASES)
-def test_no_proxy_means_what_it_means_to_kubectl(host, no_proxy, is_proxied):
+def test_no_proxy_variable_matches_hosts_like_kubectl(host, no_proxy, is_proxied):
     environ = {"https_proxy": "p", "HTTPS_PROXY": "q", "no_proxy": no_proxy, "ALL_PROXY": "r"}
     assert proxy_variable(f"https://{host}", environ) == ("HTTPS_PROXY" if is_proxied else None)
     assert proxy_variable(f"http://{host}", environ) is None
 
 
-def test_a_proxy_needs_no_scheme_and_that_of_the_kubeconfig_ignores_no_proxy(file, monkeypatch):
+def test_http_proxy_works_without_scheme_and_proxy_url_overrides_no_proxy(file, monkeypatch):
     with RawServer(serve(Peer.answer)) as proxy:
         monkeypatch.setenv("HTTP_PROXY", f"127.0.0.1:{proxy.port}")
         for no_proxy, cluster in [("", {}), ("*", {"proxy-url": proxy.url})]:
@@ -285,13 +290,13 @@ def test_a_proxy_needs_no_scheme_and_that_of_the_kubeconfig_ignores_no_proxy(fil
     assert [each[0] for each in proxy.requests] == ["GET http://api.test/ HTTP/1.1"] * 2
 
 
-def test_a_socks_proxy_is_blamed_on_its_variable(file, monkeypatch):
+def test_socks_proxy_error_names_environment_variable(file, monkeypatch):
     monkeypatch.setenv("http_proxy", "socks5://127.0.0.1:1")
     with pytest.raises(ConfigError, match="http_proxy: a SOCKS proxy is not supported"):
         host_of(kubeconfig(file, "http://api.test"))
 
 
-def test_a_plugin_prompts_on_standard_error_and_leaves_piped_input_alone(file, tmp_path, capfd):
+def test_exec_plugin_inherits_stderr_but_not_piped_stdin(file, tmp_path, capfd):
     user = plugin(tmp_path, token="t")
     asks = 'echo "code 1234, $KUBERNETES_EXEC_INFO" >&2; [ /dev/stdin -ef /dev/null ] || exit 1; '
     user["exec"]["args"][1] = asks + user["exec"]["args"][1]
@@ -300,13 +305,13 @@ def test_a_plugin_prompts_on_standard_error_and_leaves_piped_input_alone(file, t
     assert (prompt, json.loads(info)["spec"]) == ("code 1234", {"interactive": False})
 
 
-def test_a_plugin_that_never_ends_is_ended(file, monkeypatch):
+def test_hanging_exec_plugin_times_out_with_config_error(file, monkeypatch):
     monkeypatch.setattr("controller.kubernetes.execplugin.PLUGIN_SECONDS", 0.05)
     with pytest.raises(ConfigError, match="gave no credentials"):
         authorization(file, {"exec": {"apiVersion": V1, "command": "sleep", "args": ["100"]}})
 
 
-def test_with_a_client_certificate_the_plugin_does_not_run(file, tmp_path):
+def test_exec_plugin_does_not_run_when_client_certificate_is_set(file, tmp_path):
     (tmp_path / "client").mkdir()
     own = Certificate(tmp_path / "client")
     user = {"client-certificate": str(own.path), "client-key": str(own.key)}
@@ -314,7 +319,7 @@ def test_with_a_client_certificate_the_plugin_does_not_run(file, tmp_path):
     assert not (tmp_path / "runs").exists()
 
 
-def test_a_list_may_have_blank_files_and_a_user_with_certificates_in_another_folder(file, tmp_path):
+def test_kubeconfig_list_resolves_certificate_paths_against_file_that_defines_user(file, tmp_path):
     own, client = Certificate(tmp_path), Certificate(tmp_path / "user")
     context = own.context()
     context.verify_mode = ssl.CERT_REQUIRED
@@ -329,7 +334,7 @@ def test_a_list_may_have_blank_files_and_a_user_with_certificates_in_another_fol
             assert statuses(transport, 1) == [200]
 
 
-def test_the_trusted_certificate_need_not_be_a_root(file, tmp_path):
+def test_certificate_authority_may_be_non_root_certificate(file, tmp_path):
     own = Certificate(tmp_path)
     Authority("root").issue(own.path, own.key)
     with (
@@ -339,7 +344,7 @@ def test_the_trusted_certificate_need_not_be_a_root(file, tmp_path):
         assert statuses(transport, 1) == [200]
 
 
-def test_a_missing_plugin_is_named_with_its_hint(file):
+def test_missing_exec_plugin_error_includes_command_and_install_hint(file):
     missing = {"apiVersion": V1, "command": "sign-in-tool", "installHint": "Ask\nthe admin"}
     kubeconfig(file, "https://127.0.0.1:1", {"exec": missing})
     with pytest.raises(ConfigError, match=r"'sign-in-tool' was not found\. Ask the admin"):

@@ -1,4 +1,4 @@
-"""Which cluster it is, and how its API server is reached."""
+"""Tests for looking up the cluster id and for connecting to the API server."""
 
 import base64
 import datetime
@@ -19,7 +19,7 @@ from tests.informers.rawserver import Certificate, Peer, RawServer, serve
 
 
 def cluster_id(*answers):
-    """Its API server gives these answers, one after the other."""
+    """Return a ClusterId whose mocked API server gives these responses in order."""
     return ClusterId(None, Mock(get=Mock(side_effect=answers)))
 
 
@@ -27,7 +27,7 @@ NAMESPACE = {"metadata": {"uid": "1234"}}
 DOWN = ConnectionFailed("nobody listens", sent=False)
 
 
-def test_the_uid_of_kube_system_is_the_name():
+def test_cluster_id_defaults_to_uid_of_kube_system_namespace():
     cluster = cluster_id(NAMESPACE)
     assert cluster.check() == "not asked yet"
     assert cluster.step() == FOREVER
@@ -35,7 +35,7 @@ def test_the_uid_of_kube_system_is_the_name():
     cluster._rest.get.assert_called_once_with("/api/v1/namespaces/kube-system")
 
 
-def test_a_server_that_does_not_answer_is_asked_again_and_the_log_says_so_twice_a_minute(caplog):
+def test_cluster_id_lookup_retries_with_throttled_warnings_while_api_server_is_down(caplog):
     cluster = cluster_id(*[DOWN] * 16, StatusError(500, "", "it fails"), NAMESPACE)
     assert [cluster.step() for _ in range(17)] == [2.0] * 17
     assert not cluster.decided
@@ -46,14 +46,14 @@ def test_a_server_that_does_not_answer_is_asked_again_and_the_log_says_so_twice_
 
 
 @pytest.mark.parametrize("namespace", [{"metadata": {"uid": 7}}, {"metadata": None}, {}])
-def test_a_namespace_without_a_uid_is_no_answer(namespace):
+def test_cluster_id_lookup_retries_when_namespace_has_no_valid_uid(namespace):
     cluster = cluster_id(namespace)
     assert cluster.step() == 2.0
     assert not cluster.decided
 
 
 @pytest.mark.parametrize(("code", "reason"), [(403, "Forbidden"), (404, "NotFound")])
-def test_a_namespace_that_cannot_be_had_is_a_mistake_that_says_what_to_do(code, reason):
+def test_cluster_id_lookup_fails_with_advice_when_kube_system_is_forbidden_or_missing(code, reason):
     cluster = cluster_id(StatusError(code, reason, body_is_status=True))
     assert cluster.step() == FOREVER
     assert cluster.value is None
@@ -61,12 +61,12 @@ def test_a_namespace_that_cannot_be_had_is_a_mistake_that_says_what_to_do(code, 
     assert "give the operator permission to get that namespace" in str(cluster.mistake)
 
 
-# --- the client ----------------------------------------------------------------------------
+# --- Choosing between a kubeconfig and the service account ---------------------------------
 
 
 @pytest.fixture
 def service_account(tmp_path, monkeypatch):
-    """Put the process into a Pod."""
+    """Simulate running in a Pod, with a service account token and a CA certificate."""
     (tmp_path / "token").write_text("a-token")
     certificate = Certificate(tmp_path)
     (tmp_path / "ca.crt").write_bytes(certificate.path.read_bytes())
@@ -86,17 +86,17 @@ def home(tmp_path, monkeypatch):
     return file
 
 
-def test_a_named_kubeconfig_comes_first(tmp_path, service_account):
+def test_explicit_kubeconfig_takes_precedence_over_service_account(tmp_path, service_account):
     file = kubeconfig(tmp_path / "named", "http://127.0.0.1:1")
     assert host_of(file) == "127.0.0.1:1"
 
 
-def test_in_a_cluster_its_service_account_comes_before_the_users_file(home, service_account):
+def test_service_account_takes_precedence_over_home_kubeconfig(home, service_account):
     kubeconfig(home, "http://127.0.0.1:2")
     assert host_of(None) == "127.0.0.1:443"
 
 
-def test_a_pod_without_a_mounted_service_account_uses_the_users_file(
+def test_home_kubeconfig_is_used_in_pod_without_service_account_token(
     home, service_account, tmp_path
 ):
     (tmp_path / "token").unlink()
@@ -104,13 +104,15 @@ def test_a_pod_without_a_mounted_service_account_uses_the_users_file(
     assert host_of(None) == "127.0.0.1:2"
 
 
-def test_an_empty_token_of_a_pod_is_not_blamed_on_a_kubeconfig(home, service_account, tmp_path):
+def test_empty_service_account_token_raises_error_naming_service_account(
+    home, service_account, tmp_path
+):
     (tmp_path / "token").write_text("")
     with pytest.raises(ConfigError, match=r"service account cannot be used: Token file .* empty"):
         host_of(None)
 
 
-def test_outside_of_a_cluster_the_users_file_counts(home):
+def test_home_kubeconfig_is_used_outside_cluster(home):
     kubeconfig(home, "http://127.0.0.1:2")
     assert host_of(None) == "127.0.0.1:2"
 
@@ -129,7 +131,9 @@ SECRET = base64.b64encode(b"a-token-in-a-file").decode()
         "\x00\xff",
     ],
 )
-def test_a_kubeconfig_that_is_none_is_a_mistake_that_quotes_nothing_of_it(tmp_path, content):
+def test_missing_or_invalid_kubeconfig_raises_config_error_without_quoting_content(
+    tmp_path, content
+):
     file = tmp_path / "kubeconfig"
     if content is not None:
         file.write_text(content)
@@ -141,7 +145,7 @@ def test_a_kubeconfig_that_is_none_is_a_mistake_that_quotes_nothing_of_it(tmp_pa
     assert caught.value.__cause__ is None
 
 
-# --- credentials that change ---------------------------------------------------------------
+# --- Reloading credentials, and other kubeconfig options -----------------------------------
 
 
 PLUGIN = """
@@ -153,7 +157,7 @@ print(json.dumps({**kind, "status": status}))
 
 
 @pytest.mark.parametrize("kind", ["tokenFile", "exec"])
-def test_a_token_that_is_refused_is_asked_for_again(tmp_path, kind):
+def test_token_is_reloaded_from_file_or_exec_plugin_after_401(tmp_path, kind):
     (tmp_path / "plugin.py").write_text(PLUGIN)
     plugin = {
         "apiVersion": "client.authentication.k8s.io/v1",
@@ -170,10 +174,13 @@ def test_a_token_that_is_refused_is_asked_for_again(tmp_path, kind):
             assert statuses(transport) == [200, 200]
             token.write_text("second")
             assert statuses(transport) == [200, 200]
-            assert len(server.requests) == 5  # one was refused
+            # Four requests succeeded, and one with the old token got a 401 and was retried.
+            assert len(server.requests) == 5
 
 
-def test_a_pods_token_is_read_again_after_a_minute(home, service_account, tmp_path, monkeypatch):
+def test_service_account_token_is_reread_after_a_minute(
+    home, service_account, tmp_path, monkeypatch
+):
     clock = Mock(timedelta=datetime.timedelta)
     clock.datetime.now.return_value = start = datetime.datetime.now(datetime.UTC)
     monkeypatch.setattr(incluster_config, "datetime", clock)
@@ -189,8 +196,8 @@ def test_a_pods_token_is_read_again_after_a_minute(home, service_account, tmp_pa
     assert sent == ["bearer a", "bearer a", "bearer c", "bearer c"]
 
 
-def test_a_client_certificate_that_was_renewed_in_place_is_used(tmp_path):
-    """Its server refuses the old one with 401 on a connection that stands."""
+def test_renewed_client_certificate_is_loaded_after_401(tmp_path):
+    """The server rejects the old certificate with a 401 on a connection that is already open."""
     own = Certificate(tmp_path / "server")
     first, second = Certificate(tmp_path / "client"), Certificate(tmp_path / "renewed")
     context = own.context()
@@ -212,7 +219,8 @@ def test_a_client_certificate_that_was_renewed_in_place_is_used(tmp_path):
             assert statuses(transport) == [200, 200]
             while other.read():
                 pass
-            other.close()  # now two connections are kept alive
+            # After this close, the pool holds two idle connections with the old certificate.
+            other.close()
             valid[0] = ssl.PEM_cert_to_DER_cert(second.path.read_text())
             second.path.replace(first.path)
             second.key.replace(first.key)
@@ -220,7 +228,7 @@ def test_a_client_certificate_that_was_renewed_in_place_is_used(tmp_path):
             assert len(server.peers) == 3
 
 
-def test_who_acts_as_another_says_so(tmp_path):
+def test_kubeconfig_impersonation_fields_are_sent_as_headers(tmp_path):
     user = {
         "token": "mine",
         "as": "ann",
@@ -235,11 +243,12 @@ def test_who_acts_as_another_says_so(tmp_path):
         (_, headers, _) = server.requests[0]
         assert headers["impersonate-user"] == "ann"
         assert headers["impersonate-uid"] == "7"
-        assert headers["impersonate-group"] == "one two"  # two headers
+        # The client sends a header for each group, and the test server joins the values.
+        assert headers["impersonate-group"] == "one two"
         assert headers["impersonate-extra-team%2fx"] == "a"
 
 
-def test_a_plugin_that_gives_nothing_is_a_mistake_and_is_not_quoted(tmp_path, caplog):
+def test_failing_exec_plugin_raises_config_error_without_quoting_its_stderr(tmp_path, caplog):
     plugin = {"apiVersion": "client.authentication.k8s.io/v1", "command": "sh"}
     plugin["args"] = ["-c", f"echo {SECRET} >&2; false"]
     file = kubeconfig(tmp_path / "config", "https://127.0.0.1:1", {"exec": plugin})
@@ -248,14 +257,14 @@ def test_a_plugin_that_gives_nothing_is_a_mistake_and_is_not_quoted(tmp_path, ca
     assert SECRET not in f"{caught.value} {caplog.text}"
 
 
-def test_a_proxy_that_cannot_be_used_is_a_mistake(tmp_path):
+def test_socks_proxy_url_in_kubeconfig_raises_config_error(tmp_path):
     proxy = {"proxy-url": "socks5://127.0.0.1:1"}
     file = kubeconfig(tmp_path / "config", "http://127.0.0.1:1", **proxy)
     with pytest.raises(ConfigError, match=r"KUBECONFIG: .* a SOCKS proxy is not supported"):
         connect(str(file), user_agent="x")
 
 
-def test_an_api_server_that_is_not_verified_is_told_of_in_one_line(tmp_path, caplog):
+def test_insecure_skip_tls_verify_logs_single_warning(tmp_path, caplog):
     insecure = {"insecure-skip-tls-verify": True}
     file = kubeconfig(tmp_path / "config", "https://127.0.0.1:1", **insecure)
     connect(str(file), user_agent="x").close()

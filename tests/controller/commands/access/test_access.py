@@ -1,4 +1,4 @@
-"""`lldap-operator access` lists who is in which group, and why."""
+"""Tests for `lldap-operator access`, which lists group memberships and their sources."""
 
 import csv
 import json
@@ -15,7 +15,7 @@ HOSTILE = '=cmd|"x";\x1b[2J\u202e'
 
 
 def access(bed, *flags, **options):
-    """Return the exit code and the lines of the output."""
+    """Run `access`, and return its exit code and output lines."""
     ran = run_reading(bed, "access", *flags, **options)
     return ran.code, ran.said.splitlines()
 
@@ -44,7 +44,7 @@ def bed():
     return bed
 
 
-def test_it_lists_the_groups_of_a_user_with_reasons_and_ends(bed):
+def test_access_lists_groups_of_user_with_source_and_expiry(bed):
     assert access(bed, "--user", "Alice") == (
         0,
         [
@@ -58,7 +58,7 @@ def test_it_lists_the_groups_of_a_user_with_reasons_and_ends(bed):
     )
 
 
-def test_it_lists_the_members_of_a_group_with_the_time_at_which_access_really_ends(bed):
+def test_access_lists_group_members_with_effective_expiry(bed):
     assert access(bed, "--group", "oncall")[1] == [
         "USER   WHY                                  UNTIL",
         "alice  LldapMembership team-a/alice-oncall  2040-01-31 00:00 UTC",
@@ -66,7 +66,7 @@ def test_it_lists_the_members_of_a_group_with_the_time_at_which_access_really_en
     ]
 
 
-def test_it_names_every_included_group_that_gives_the_membership():
+def test_access_lists_every_included_group_that_grants_membership():
     bed = Bed()
     for name in ("sales", "support", "legal"):
         bed.group(name)
@@ -77,14 +77,14 @@ def test_it_names_every_included_group_that_gives_the_membership():
     assert row["reasons"] == ["includes sales", "includes support"]
 
 
-def test_without_options_it_lists_every_account(bed):
+def test_access_lists_every_account_without_options(bed):
     lines = [" ".join(each.split()) for each in access(bed)[1]]
     assert {"bob (disabled) - in no group", "root lldap_admin added in lldap"} <= set(lines)
     assert "admin lldap_admin the operator's own account" in lines
     assert all(each.isprintable() for each in lines)
 
 
-def test_undeclared_accounts_and_groups_come_with_the_privileged_first(bed):
+def test_access_undeclared_lists_privileged_accounts_first(bed):
     found = json.loads("".join(access(bed, "--undeclared", "-o", "json")[1]))
     assert [(each["kind"], each["name"], each["privileged"]) for each in found] == [
         ("user", "admin", True),
@@ -100,7 +100,7 @@ def test_undeclared_accounts_and_groups_come_with_the_privileged_first(bed):
     assert count_undeclared_privileged(bed.operator.reconcilers.cache_view()) == 1
 
 
-def test_names_stay_text_in_json_and_in_a_spreadsheet(bed):
+def test_access_escapes_control_characters_in_json_and_formulas_in_csv(bed):
     lines = access(bed, "--user=007", "--output=json")[1]
     assert all(each.isascii() and each.isprintable() for each in lines)
     assert json.loads("".join(lines)) == [
@@ -138,16 +138,16 @@ def test_names_stay_text_in_json_and_in_a_spreadsheet(bed):
         ),
     ],
 )
-def test_a_wrong_name_lists_nothing(bed, flags, code, said):
+def test_access_prints_only_error_for_unknown_name_or_invalid_flags(bed, flags, code, said):
     assert access(bed, *flags) == (code, [said])
 
 
-def test_it_lists_nothing_if_the_objects_cannot_be_read(bed):
+def test_access_exits_2_when_reading_cluster_is_forbidden(bed):
     code, (said,) = access(bed, answer=lambda _call: status_answer(403, "Forbidden", "no"))
     assert (code, said.startswith("the cluster cannot be read")) == (2, True)
 
 
-def test_it_marks_what_is_in_the_recycle_bin():
+def test_access_labels_users_and_groups_in_recycle_bin():
     bed = Bed(recycle_bin_seconds=3600, deletion_delay_seconds=600)
     bed.group("crew")
     bed.user("alice", groups=["crew"])
@@ -159,7 +159,7 @@ def test_it_marks_what_is_in_the_recycle_bin():
     assert (row["userState"], row["groupState"]) == ("in the recycle bin",) * 2
 
 
-def test_it_shows_what_the_operator_has_not_done_yet():
+def test_access_shows_pending_membership_additions_and_removals():
     bed = Bed()
     bed.group("old")
     bed.group("new")
@@ -174,7 +174,7 @@ def test_it_shows_what_the_operator_has_not_done_yet():
     ]
 
 
-def test_it_shows_what_an_object_asks_for_and_cannot_get():
+def test_access_explains_why_requested_membership_is_not_granted():
     bed = Bed()
     bed.group("club", namespace="team-b")
     bed.user("nils", groups=["club", "nowhere"])
@@ -194,7 +194,7 @@ def test_it_shows_what_an_object_asks_for_and_cannot_get():
     assert [(row["user"], row["member"]) for row in rows] == [("nils", False), ("olga", False)]
 
 
-def test_tables_line_up_with_wide_letters_and_quote_names_that_could_mislead():
+def test_access_table_aligns_wide_characters_and_quotes_ambiguous_names():
     bed = Bed()
     directory = Directory(bed)
     directory.make_user("admin ")
@@ -210,7 +210,7 @@ def test_tables_line_up_with_wide_letters_and_quote_names_that_could_mislead():
     assert line.endswith('no          "a, b", c, 設計部')
 
 
-def test_an_admin_who_cannot_be_locked_out_is_not_called_disabled():
+def test_access_does_not_show_admin_as_disabled_when_lock_out_was_refused():
     bed = Bed()
     bed.user("carol")
     bed.settle()

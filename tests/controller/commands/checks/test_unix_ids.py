@@ -1,4 +1,4 @@
-"""`validate`, `plan` and `doctor` warn of a Unix id that two accounts or two groups have."""
+"""Tests that `validate`, `plan` and `doctor` warn when accounts or groups share a Unix id."""
 
 import pytest
 
@@ -14,7 +14,7 @@ def numbers(**values):
     return {"attributes": [{"name": name, "value": [text]} for name, text in values.items()]}
 
 
-def test_validate_compares_numbers_but_no_variables_and_no_primary_groups():
+def test_validate_warns_of_duplicate_unix_ids_but_ignores_variables_and_primary_groups():
     objects = [
         user("a", **numbers(uidnumber="5001")),
         user("b", disabled=True, **numbers(uidNumber="05001")),
@@ -28,7 +28,7 @@ def test_validate_compares_numbers_but_no_variables_and_no_primary_groups():
     assert "default/f: spec.attributes[0]: LldapGroup default/e" in groups
 
 
-def test_plan_counts_disabled_accounts_and_those_in_the_bin():
+def test_plan_warns_of_uidnumber_shared_with_disabled_or_recycle_bin_account():
     bed, same = Bed(recycle_bin_seconds=86400), numbers(uidnumber="5001")
     apply(bed, [*SCHEMAS, user("a", **same), user("b", disabled=True, **same)])
     bed.delete("LldapUser", "a")
@@ -40,7 +40,7 @@ def test_plan_counts_disabled_accounts_and_those_in_the_bin():
 
 
 @pytest.mark.slow
-def test_doctor_names_accounts_that_have_no_object_too(doctor_bed):
+def test_doctor_reports_duplicate_uidnumber_of_unmanaged_accounts(doctor_bed):
     directory = Directory(doctor_bed.lldap)
     directory.make_attribute("uidnumber")
     for name in "ab":

@@ -1,4 +1,4 @@
-"""Each installer is recognised, and the line that a message gives for it sets the setting."""
+"""Tests that advice on changing a setting fits the installer: Helm, Kustomize or raw manifests."""
 
 import re
 
@@ -23,7 +23,7 @@ def operator_in(objects):
     return find_operator(Cluster(*filter(None, objects), folder=None).reader(), None, None)
 
 
-def test_the_lines_for_helm_set_the_settings():
+def test_advised_helm_values_produce_intended_operator_settings():
     operator = operator_in(render(**URL)).deployment
     wanted = {"LLDAP_CLUSTER_ID": "007", "LLDAP_DEAD_CLUSTERS": "a,b", "LLDAP_BASE_DN": "dc=a"}
     values = {}
@@ -37,7 +37,7 @@ def test_the_lines_for_helm_set_the_settings():
     assert not locate_settings(operator, how_to_set(operator, **wanted))
 
 
-def test_the_chart_has_each_value_that_a_message_names():
+def test_every_helm_value_named_in_advice_exists_in_chart():
     values = yaml.safe_load((DEPLOY / "chart/values.yaml").read_text())
     for above, _, name in (each.rpartition(".") for each in CHART_VALUES.values()):
         assert name in values.get(above, values)
@@ -46,14 +46,14 @@ def test_the_chart_has_each_value_that_a_message_names():
 @pytest.mark.parametrize(
     "path", ["operator", "setups/one-admin", "install.yaml", "install-one-admin.yaml"]
 )
-def test_kustomize_is_told_from_a_raw_manifest(path):
+def test_how_to_set_gives_different_advice_for_kustomize_and_raw_manifest(path):
     is_raw = path.endswith(".yaml")
     found = operator_in(yaml.safe_load_all((DEPLOY / path).read_text()) if is_raw else build(path))
     line = '`LLDAP_CLUSTER_ID: "a"` into the' if is_raw else "`- LLDAP_CLUSTER_ID=a` under"
     assert line in how_to_set(found.deployment, LLDAP_CLUSTER_ID="a")
 
 
-def test_advice_for_writing_secrets_keeps_the_setup_of_install_yaml():
+def test_secret_permission_advice_names_generated_passwords_yaml_for_raw_install():
     found = operator_in(yaml.safe_load_all((DEPLOY / "install.yaml").read_text()))
     advice = how_to_allow_secrets(found.deployment)
     assert "`kubectl apply --server-side -f deploy/generated-passwords.yaml`" in advice

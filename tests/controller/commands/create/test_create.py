@@ -1,4 +1,4 @@
-"""`create` writes what validates and works, and takes nothing away."""
+"""Tests that `create` writes valid manifests and preserves existing files and memberships."""
 
 import pytest
 import yaml
@@ -18,7 +18,7 @@ def readers(admin):
     return set(Directory(admin.bed).members("lldap_strict_readonly"))
 
 
-def test_a_new_person_and_group_validate_and_work(admin):
+def test_create_writes_user_and_group_manifests_that_validate_and_apply(admin):
     assert admin.create("group Büro").code == 0
     assert admin.create("user no --email c@example.org --group büro --display-name 007").code == 0
     assert not admin.bed.exists("LldapUser", "no", "people")
@@ -29,7 +29,7 @@ def test_a_new_person_and_group_validate_and_work(admin):
     assert 'the nearest is "family"' in admin.create("user d --email d@b --group famly").err
 
 
-def test_printing_needs_no_cluster_and_gives_one_object(admin):
+def test_create_prints_single_manifest_without_cluster_access(admin):
     out = admin.run("create user carol --email carol@${DOMAIN}", cluster=False).out
     assert yaml.safe_load(out)["spec"] == {
         "username": "carol",
@@ -45,7 +45,7 @@ def test_printing_needs_no_cluster_and_gives_one_object(admin):
     assert validate(out)[0] == 0, validate(out)
 
 
-def test_a_copied_or_second_application_and_a_lost_namespace_take_nothing(admin):
+def test_applications_keep_readonly_group_after_more_are_added_or_namespace_is_deleted(admin):
     bed = admin.bed
     admin.create("application gate -n auth")
     admin.apply()
@@ -68,7 +68,7 @@ def test_a_copied_or_second_application_and_a_lost_namespace_take_nothing(admin)
     assert readers(admin) == everybody
 
 
-def test_an_application_goes_on_working_without_its_object(admin):
+def test_application_keeps_password_and_group_after_lldapuser_is_deleted(admin):
     admin.create("application gate -n auth")
     admin.apply()
     password = admin.run("password svc-gate").out
@@ -80,7 +80,9 @@ def test_an_application_goes_on_working_without_its_object(admin):
 
 
 @pytest.mark.parametrize("cluster", [True, False])
-def test_no_second_file_is_written_for_a_list_that_may_be_kept_elsewhere(admin, cluster):
+def test_create_application_writes_no_group_manifest_when_another_may_exist_elsewhere(
+    admin, cluster
+):
     admin.create("application gate -n auth")
     admin.apply()
     (admin.folder / READERS).unlink()
@@ -88,7 +90,7 @@ def test_no_second_file_is_written_for_a_list_that_may_be_kept_elsewhere(admin, 
     assert not (admin.folder / READERS).exists()
 
 
-def test_nothing_is_overwritten_or_declared_twice(admin):
+def test_create_changes_no_file_when_given_duplicate_or_invalid_arguments(admin):
     (admin.folder / "people/users/bob.yaml").rename(admin.folder / "people/users/carol.yaml")
     before = files(admin)
     for line in ("BOB --email b@b -n apps", "carol --email c@b", "d --email Bob@by-hand.example"):
@@ -111,7 +113,7 @@ def create_with_lldap(admin, line):
     return command(admin.bed, "create", *line.split(), "--output", admin.folder)
 
 
-def test_what_lldap_has_is_refused_and_without_lldap_that_is_said(admin):
+def test_create_rejects_name_or_email_that_already_exists_in_lldap(admin):
     Directory(admin.bed).make_user("sam", "lldap_admin")
     admin.bed.group("chess", "people")
     wait(admin.bed)
@@ -131,7 +133,7 @@ def test_what_lldap_has_is_refused_and_without_lldap_that_is_said(admin):
     assert (code, err.count("could not check")) == (0, 2)
 
 
-def test_members_whom_only_the_guard_keeps_stay_and_nobody_else_joins(admin):
+def test_create_application_keeps_existing_members_when_recreating_readonly_group_file(admin):
     bed = admin.bed
     admin.create("application gate -n auth")
     admin.apply()
@@ -146,14 +148,14 @@ def test_members_whom_only_the_guard_keeps_stay_and_nobody_else_joins(admin):
     assert readers(admin) == {"svc-gate", "svc-chat", "svc-wiki"}
 
 
-def test_two_applications_folders_get_one_file_of_the_built_in_group(admin):
+def test_create_application_does_not_duplicate_built_in_group_file_in_second_folder(admin):
     admin.run("create application gate -n auth --output apps/gate")
     err = admin.run("create application wiki -n apps --output apps/wiki").err
     assert f"seems to be apps/gate/{READERS}" in err
     assert len(list(admin.folder.parent.rglob("default--*"))) == 1
 
 
-def test_lists_formats_and_dry_runs_are_as_in_kubectl(admin):
+def test_create_accepts_kubectl_style_list_output_and_dry_run_flags(admin):
     admin.create("group a,b")
     before = files(admin)
     for flags, groups in {
@@ -168,7 +170,7 @@ def test_lists_formats_and_dry_runs_are_as_in_kubectl(admin):
     assert files(admin) == before
 
 
-def test_create_and_validate_warn_of_an_address_that_gets_no_mail(admin):
+def test_create_and_validate_warn_of_undeliverable_email_address(admin):
     wrong = ("c@", "c", "@a.org", "c@mail.", "c@.org", "c@gmail", "c@a,org", "c@a.org,d@a.org")
     for address in (*wrong, "o'c+1@bücher.example", "c@localhost", "c@${DOMAIN}"):
         code, out, err = admin.run("create user c --dry-run=client --email", address)
@@ -177,7 +179,7 @@ def test_create_and_validate_warn_of_an_address_that_gets_no_mail(admin):
             assert ("cannot receive mail" in said) == (address in wrong), address
 
 
-def test_an_application_from_an_outage_gets_its_group_by_the_advice(admin):
+def test_application_created_offline_gets_readonly_group_after_create_is_repeated(admin):
     said = admin.create("application gate -n auth", cluster=False).err
     assert "remove it, and repeat this command" in said
     (admin.folder / "auth/users/svc-gate.yaml").unlink()
@@ -186,7 +188,7 @@ def test_an_application_from_an_outage_gets_its_group_by_the_advice(admin):
     assert readers(admin) == {"svc-gate"}
 
 
-def test_adopt_does_not_take_a_former_application_for_a_person(admin):
+def test_adopt_advises_original_namespace_and_password_policy_for_former_application(admin):
     admin.create("application gate -n auth")
     admin.apply()
     password = admin.run("password svc-gate").out

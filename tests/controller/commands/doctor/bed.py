@@ -1,4 +1,4 @@
-"""Served stand-ins for both servers, in which `doctor` finds nothing wrong."""
+"""A simulated API server and lldap, served over HTTP and set up to pass `doctor`'s checks."""
 
 import random
 
@@ -33,7 +33,7 @@ def install_policies(admin):
 
 
 class DoctorBed:
-    """An API server and an lldap as they should be, and a way to call the doctor."""
+    """A healthy simulated API server and lldap, with a method that runs `doctor` against them."""
 
     def __init__(self, stack, folder):
         self.folder = folder
@@ -66,7 +66,7 @@ class DoctorBed:
         self._server.kubeconfig(self.folder / "kubeconfig", token=token)
 
     def doctor(self, flags=("--verbose",), **environ):
-        """The exit code and what was said."""
+        """Run `doctor`, and return its exit code and standard output."""
         code, said, _ = run_cli("doctor", "--timeout=0.01", *flags, environ=self.environ | environ)
         assert self.environ["LLDAP_ADMIN_PASSWORD"] not in said
         assert "doctor`" not in said

@@ -1,4 +1,4 @@
-"""`lldap-operator doctor`: each thing that can be wrong is found and named, and nothing changes."""
+"""Tests that `lldap-operator doctor` reports faults in the installation and changes nothing."""
 
 import socketserver
 import ssl
@@ -38,7 +38,7 @@ BINDINGS = f"{ADMISSION}/validatingadmissionpolicybindings"
 GROUPS = f"{DEFINITIONS}/{LLDAP_GROUP.crd_name}"
 
 
-def test_nothing_is_wrong_and_nothing_is_changed(doctor_bed):
+def test_doctor_exits_0_and_changes_nothing_on_healthy_setup(doctor_bed):
     before = doctor_bed.lldap.directory()
     version = doctor_bed.admin.get("/api/v1/namespaces")["metadata"]["resourceVersion"]
     code, said = doctor_bed.doctor()
@@ -58,7 +58,7 @@ def test_nothing_is_wrong_and_nothing_is_changed(doctor_bed):
     assert doctor_bed.admin.get("/api/v1/namespaces")["metadata"]["resourceVersion"] == version
 
 
-def test_the_report_is_short_and_only_strict_fails_for_what_needs_attention(doctor_bed):
+def test_doctor_exits_1_for_action_finding_only_with_strict_flag(doctor_bed):
     code, said = doctor_bed.doctor(["--strict"])
     assert (code, said.count("\nok "), said.count("set LLDAP_MASS_DELETION_THRESHOLD")) == (0, 1, 1)
     assert "one-admin" not in said
@@ -67,7 +67,7 @@ def test_the_report_is_short_and_only_strict_fails_for_what_needs_attention(doct
     assert doctor_bed.doctor([])[1].startswith("ACTION  LldapUser team-a/unserved: ")
 
 
-def test_run_doctor_takes_the_calls_of_releases_before_0_5(doctor_bed):
+def test_run_doctor_accepts_call_signature_of_releases_before_0_5(doctor_bed):
     said, environ = [], {k: v for k, v in doctor_bed.environ.items() if k != "POD_NAMESPACE"}
     call = {"arguments": Namespace(), "environ": environ, "detected": detect({}, terminal=False)}
     call["detected"]["pod_namespace"] = "detected"
@@ -78,10 +78,10 @@ def test_run_doctor_takes_the_calls_of_releases_before_0_5(doctor_bed):
     assert run_doctor(**call, say=said.append) == 1
 
 
-# --- what can be wrong -------------------------------------------------------------------------
+# --- Faults in lldap, the cluster or the settings ----------------------------------------------
 
 
-def test_why_lldap_cannot_be_read_is_named_and_the_rest_looked_at_all_the_same(doctor_bed):
+def test_doctor_reports_why_lldap_is_unreadable_and_still_checks_api_server(doctor_bed):
     def wrong(**environ):
         code, said = doctor_bed.doctor(**environ)
         assert code == 1
@@ -99,7 +99,7 @@ def test_why_lldap_cannot_be_read_is_named_and_the_rest_looked_at_all_the_same(d
 
 
 @pytest.mark.parametrize("path", ["/login", "/api/graphql"])
-def test_a_wrong_path_is_named_with_what_was_met(doctor_bed, path):
+def test_doctor_reports_http_status_when_lldap_url_has_wrong_path(doctor_bed, path):
     found, fix, *_ = doctor_bed.doctor(LLDAP_URL=doctor_bed.environ["LLDAP_URL"] + path)[
         1
     ].splitlines()
@@ -107,7 +107,7 @@ def test_a_wrong_path_is_named_with_what_was_met(doctor_bed, path):
     assert "check the path" in fix
 
 
-def test_a_port_that_speaks_no_http_is_named(doctor_bed):
+def test_doctor_suggests_port_17170_when_lldap_url_does_not_speak_http(doctor_bed):
     class HangsUp(socketserver.BaseRequestHandler):
         def handle(self):
             self.request.recv(4096)
@@ -132,7 +132,9 @@ def test_a_port_that_speaks_no_http_is_named(doctor_bed):
         ("STRING", {"is_editable": True}, 1),
     ],
 )
-def test_the_attribute_of_grants_must_be_a_hidden_list_of_strings(doctor_bed, kind, flags, code):
+def test_doctor_fails_unless_grants_attribute_is_hidden_read_only_string_list(
+    doctor_bed, kind, flags, code
+):
     flags = {"is_list": True, "is_visible": False, "is_editable": False, **flags}
     with doctor_bed.lldap.lldap.database() as store:
         grants = Attribute(GRANTS_ATTRIBUTE, kind, **flags)
@@ -141,7 +143,7 @@ def test_the_attribute_of_grants_must_be_a_hidden_list_of_strings(doctor_bed, ki
     assert ended == said.count(f"WRONG   grants: {GRANTS_ATTRIBUTE}") == code
 
 
-def test_everything_that_is_wrong_is_named_at_once(doctor_bed):
+def test_doctor_reports_all_lldap_crd_and_policy_faults_in_single_run(doctor_bed):
     with doctor_bed.lldap.lldap.database() as store:
         odd = Attribute(MARK_ATTRIBUTE, "STRING", is_editable=True)
         store.state.users.add_attribute(odd, store.state.groups)
@@ -168,14 +170,14 @@ def test_everything_that_is_wrong_is_named_at_once(doctor_bed):
     assert said.endswith("6 wrong\n")
 
 
-def test_another_password_protocol_is_named(doctor_bed):
+def test_doctor_reports_unsupported_opaque_password_protocol(doctor_bed):
     other = LiveLldap(Lldap(SystemClock(), admin_password=ADMIN_PASSWORD, stretch=cheap_stretching))
     with other.door() as url:
         _, said = doctor_bed.doctor(LLDAP_URL=url)
     assert "WRONG   passwords: lldap speaks neither OPAQUE 0.7 nor 4.0" in said
 
 
-def test_missing_rights_are_named(doctor_bed):
+def test_doctor_reports_missing_kubernetes_permissions(doctor_bed):
     doctor_bed.ask_as("somebody")
     said = doctor_bed.doctor()[1]
     assert f"may not operate lldapattributeschemas.{GROUP}" in said
@@ -184,7 +186,7 @@ def test_missing_rights_are_named(doctor_bed):
     assert "WRONG   API server: GET /version" in doctor_bed.doctor()[1]
 
 
-def test_finalizers_where_nobody_looks_any_more(doctor_bed):
+def test_doctor_reports_finalizers_in_unwatched_namespace(doctor_bed):
     doctor_bed.user("alice", finalizers=[LLDAP_USER.finalizer])
     code, said = doctor_bed.doctor(WATCH_NAMESPACES="lldap-operator")
     assert code == 1
@@ -194,7 +196,9 @@ def test_finalizers_where_nobody_looks_any_more(doctor_bed):
     assert code == 0, said
 
 
-def test_an_operator_of_some_namespaces_finds_a_forgotten_one_in_lldap(doctor_bed):
+def test_doctor_finds_unwatched_namespace_from_owner_attribute_without_cluster_wide_list(
+    doctor_bed,
+):
     doctor_bed.ask_as("namespaced")
     settings = {"WATCH_NAMESPACES": "lldap-operator", "LLDAP_CLUSTER_ID": "home"}
     assert doctor_bed.doctor(**settings)[1].endswith("nothing is wrong\n")
@@ -208,10 +212,10 @@ def test_an_operator_of_some_namespaces_finds_a_forgotten_one_in_lldap(doctor_be
     assert said.endswith("0 wrong, 1 not checked\n")
 
 
-# --- what is only noted ------------------------------------------------------------------------
+# --- Findings about settings and accounts ------------------------------------------------------
 
 
-def test_what_an_administrator_may_want_to_know_is_noted(doctor_bed):
+def test_doctor_mentions_risky_settings_and_unserved_objects_without_failing(doctor_bed):
     cluster = doctor_bed.admin.get("/api/v1/namespaces/kube-system")["metadata"]["uid"]
     alice = doctor_bed.user("alice")
     doctor_bed.user("carol", labels={INSTANCE_LABEL: "taem"})
@@ -230,7 +234,7 @@ def test_what_an_administrator_may_want_to_know_is_noted(doctor_bed):
     assert "LldapUser team-a/carol (instance taem)" in said
 
 
-def test_a_new_key_of_lldap_is_found(doctor_bed):
+def test_doctor_reports_broken_passwords_after_lldap_server_key_changes(doctor_bed):
     transport = InProcessTransport(doctor_bed.lldap.lldap, caller="test")
     key = ServerKey(Session(transport, None, clock=SystemClock(), call_seconds=30))
     key.refresh()
@@ -243,7 +247,7 @@ def test_a_new_key_of_lldap_is_found(doctor_bed):
     assert "lldap's key: it has changed, so the passwords of team-a/alice no longer work" in said
 
 
-def test_privileged_accounts_without_an_object_are_named(doctor_bed):
+def test_doctor_lists_privileged_accounts_without_lldapuser(doctor_bed):
     assert "ok      privileged accounts" in doctor_bed.doctor()[1]
     alice = doctor_bed.user("alice")["metadata"]["uid"]
     owners = {
@@ -272,12 +276,12 @@ def test_privileged_accounts_without_an_object_are_named(doctor_bed):
     assert "cluster other: it owns these, so no object here manages them: user elsewhere" in said
 
 
-# --- the base DN -------------------------------------------------------------------------------
+# --- Checking LLDAP_BASE_DN over LDAP ----------------------------------------------------------
 
 
 @needs_servers
 @pytest.mark.parametrize("version", VERSIONS or [""])
-def test_the_base_dn_is_compared_with_that_of_a_real_lldap(doctor_bed, version):
+def test_doctor_fails_when_base_dn_differs_from_real_lldap(doctor_bed, version):
     with running_lldap(version) as (url, port):
         ldap = {"LLDAP_LDAP_URL": f"ldap://127.0.0.1:{port}"}
         code, said = doctor_bed.doctor(**ldap, LLDAP_BASE_DN="DC=Example, dc=com")
@@ -294,19 +298,19 @@ def test_the_base_dn_is_compared_with_that_of_a_real_lldap(doctor_bed, version):
 
 
 @pytest.mark.parametrize("url", ["", "ldap://127.0.0.1:{}", "ldaps://127.0.0.1:{}"])
-def test_a_base_dn_that_cannot_be_compared_is_not_called_right(doctor_bed, url):
+def test_doctor_reports_base_dn_as_unchecked_without_reachable_ldap_url(doctor_bed, url):
     code, said = doctor_bed.doctor(LLDAP_BASE_DN="dc=a", LLDAP_LDAP_URL=url.format(*free_ports(1)))
     assert code == 0
     assert "unknown LLDAP_BASE_DN: " in said
     assert said.endswith("0 wrong, 1 not checked\n")
 
 
-def test_a_configuration_that_cannot_be_used():
+def test_doctor_exits_2_when_lldap_url_is_empty():
     code, _, err = run_cli("doctor", environ={"LLDAP_URL": ""})
     assert (code, "LLDAP_URL: is not set" in err) == (2, True)
 
 
-def test_ldaps_trusts_a_home_made_authority_where_python_is_strict(
+def test_doctor_trusts_private_ca_for_ldaps_despite_strict_x509_default(
     doctor_bed, tmp_path, monkeypatch
 ):
     authority, made_here = Authority("ours"), ssl.create_default_context
@@ -316,7 +320,8 @@ def test_ldaps_trusts_a_home_made_authority_where_python_is_strict(
 
     def strict(**options):
         context = made_here(**options)
-        context.verify_flags |= ssl.VERIFY_X509_STRICT  # as Python does since 3.13
+        # Python 3.13 and later set this flag by default.
+        context.verify_flags |= ssl.VERIFY_X509_STRICT
         return context
 
     def answer_without_ldap(peer):
@@ -330,16 +335,16 @@ def test_ldaps_trusts_a_home_made_authority_where_python_is_strict(
     assert "does not answer as lldap's LDAP port does" in said, "the handshake must succeed"
 
 
-# --- trouble with objects ----------------------------------------------------------------------
+# --- Findings about individual objects ---------------------------------------------------------
 
 
 def examined(bed):
-    """The findings about objects and owners, and the last line."""
+    """Run `doctor`, and return its output lines with runs of spaces collapsed."""
     said = run_on(bed, "doctor", "--timeout=0.01", meanwhile=bed.api.step).out.splitlines()
     return [" ".join(line.split()) for line in said]
 
 
-def test_objects_that_are_not_ready_or_lack_a_group_are_listed():
+def test_doctor_lists_users_that_are_not_ready_or_reference_missing_group():
     bed = Bed()
     bed.group("family")
     bed.user("alice", groups=["famly"])
@@ -355,13 +360,13 @@ def test_objects_that_are_not_ready_or_lack_a_group_are_listed():
     assert said[-1].endswith(", 2 findings need attention")
 
 
-def test_an_object_in_trouble_changes_the_last_line_and_not_the_exit_code(doctor_bed):
+def test_doctor_counts_unreconciled_object_in_summary_but_exits_0(doctor_bed):
     doctor_bed.user("alice")
     code, said = doctor_bed.doctor()
     assert (code, said.splitlines()[-1]) == (0, "1 finding needs attention")
 
 
-def test_accounts_whose_object_was_deleted_are_named_while_they_can_log_in():
+def test_doctor_reports_account_that_can_still_log_in_after_lldapuser_is_deleted():
     bed = Bed(recycle_bin_seconds=3600)
     for name in ("adopted", "by-hand", "disabled", "back"):
         Directory(bed).make_user(name)
@@ -381,7 +386,7 @@ def test_accounts_whose_object_was_deleted_are_named_while_they_can_log_in():
     assert "adopted" in deleted.split()
 
 
-def test_an_entry_in_the_recycle_bin_of_another_cluster_is_named(doctor_bed):
+def test_doctor_reports_recycle_bin_account_owned_by_another_cluster(doctor_bed):
     times = [f"{word} 2030-01-01T00:00:00Z" for word in ("deleted-at", "lock-out-at", "delete-at")]
     values = {
         MARK_ATTRIBUTE: ["created old default people/dana 1"],

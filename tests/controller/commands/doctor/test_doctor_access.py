@@ -1,4 +1,4 @@
-"""`doctor` reports access that stays and values that are lost, although every object is Ready."""
+"""Tests that `doctor` reports leftover access and lost values even when all objects are Ready."""
 
 import datetime
 import re
@@ -24,7 +24,7 @@ def bed():
 
 
 def strict_doctor(bed):
-    """Run `doctor --strict` without letting the operator work."""
+    """Run `doctor --strict` without letting the operator reconcile in the meantime."""
     return run_doctor(bed, "--strict")
 
 
@@ -32,8 +32,8 @@ def in_seconds(bed, seconds):
     return format_time(bed.clock.now() + datetime.timedelta(seconds=seconds))
 
 
-def test_doctor_reports_expired_account_until_operator_notices_the_time(bed):
-    """The operator's timer has not fired, as after a forward step of the node's clock."""
+def test_doctor_reports_expired_account_until_operator_locks_account_out(bed):
+    """The expiry time passes before the operator's timer fires, as when the node's clock jumps."""
     planning.apply(bed, [person("ann", expiresAt=in_seconds(bed, 300))])
     assert strict_doctor(bed) == HEALTHY
     bed.clock.advance(301)
@@ -45,7 +45,7 @@ def test_doctor_reports_expired_account_until_operator_notices_the_time(bed):
 
 
 @pytest.mark.parametrize("why", ["disabled", "deleted"])
-def test_doctor_reports_locked_out_account_that_was_reopened_unnoticed(bed, why):
+def test_doctor_reports_locked_out_account_that_regained_group_or_password(bed, why):
     if why == "disabled":
         planning.apply(bed, [person("ann", disabled=True)])
     else:
@@ -62,7 +62,7 @@ def test_doctor_reports_locked_out_account_that_was_reopened_unnoticed(bed, why)
     assert (code, "but can still log in: ann\n" in said) == (1, True)
 
 
-def test_doctor_reports_disabled_account_that_was_replaced_unnoticed(bed):
+def test_doctor_reports_disabled_account_that_was_recreated_in_lldap(bed):
     planning.apply(bed, [person("ann", disabled=True)])
     wait(bed)
     Directory(bed).delete_user("ann")
@@ -70,7 +70,7 @@ def test_doctor_reports_disabled_account_that_was_replaced_unnoticed(bed):
     assert "but can still log in: ann\n" in strict_doctor(bed)[1]
 
 
-def test_doctor_reports_account_whose_delay_in_the_bin_has_passed_unnoticed(bed):
+def test_doctor_reports_account_that_can_still_log_in_after_deletion_delay(bed):
     bed.delete(USER, "ann")
     wait(bed)
     assert "lock-outs" not in strict_doctor(bed)[1]
@@ -111,7 +111,7 @@ def test_doctor_reports_member_of_retained_group_who_left_the_included_group(bed
     assert strict_doctor(bed) == HEALTHY
 
 
-def test_doctor_reports_bin_entries_after_owner_attribute_is_deleted_from_schema(bed):
+def test_doctor_reports_recycle_bin_entries_after_owner_attribute_is_deleted_from_schema(bed):
     planning.apply(bed, [group("club", deletionPolicy="Delete")])
     Directory(bed).add("ben", "club")
     bed.delete(USER, "ann")
@@ -135,7 +135,7 @@ def test_doctor_reports_bin_entries_after_owner_attribute_is_deleted_from_schema
     assert "recycle bin" not in strict_doctor(bed)[1]
 
 
-def test_attribute_deleted_in_lldap_brings_a_warning_that_doctor_repeats(bed):
+def test_doctor_reports_warning_event_after_attribute_is_deleted_in_lldap(bed):
     schema = bed.schema("department", "User")
     wait(bed)
     assert strict_doctor(bed) == HEALTHY
@@ -144,7 +144,8 @@ def test_attribute_deleted_in_lldap_brings_a_warning_that_doctor_repeats(bed):
     ((_, kind, reason, note),) = (each for each in bed.events.seen if each[2] == "ChangeUndone")
     assert (kind, "Its values are lost" in note) == ("Warning", True)
 
-    # The bed keeps events in memory, so send this one to the API server as the operator would.
+    # The test bed only records events in memory. Post the event to the API server, as the real
+    # operator would, so that `doctor` can read it.
     event = {
         "apiVersion": "events.k8s.io/v1",
         "kind": "Event",

@@ -1,4 +1,4 @@
-"""`doctor` and `plan` name a cause once, and their advice removes it."""
+"""Tests that `doctor` and `plan` report each root cause once, with advice that fixes the cause."""
 
 import re
 from dataclasses import asdict
@@ -33,7 +33,10 @@ def bed():
 
 
 def doctor(bed, **settings):
-    """The findings, without the last line, which must count them."""
+    """Run `doctor`, and return its findings without the summary line.
+
+    Also assert that the summary counts exactly the WRONG and ACTION findings.
+    """
     *found, last = re.split(r"\n(?! )", run_doctor(bed, **settings)[1])
     assert sum(map(int, re.findall(r"\d+", last))) == sum(e[0] in "WA" for e in found)
     return found
@@ -48,7 +51,7 @@ def start(bed, **rules):
     wait(bed, 100)
 
 
-def test_a_healthy_setup_has_only_the_line_that_pins_the_id(bed):
+def test_doctor_only_advises_setting_cluster_id_on_healthy_setup(bed):
     assert doctor(bed) == []
     start(bed, cluster=uid_of_cluster(bed), dead_clusters={CLUSTER})
     (found,) = doctor(bed, LLDAP_CLUSTER_ID="")
@@ -56,7 +59,7 @@ def test_a_healthy_setup_has_only_the_line_that_pins_the_id(bed):
     assert f"set LLDAP_CLUSTER_ID={uid_of_cluster(bed)}" in found
 
 
-def test_a_rebuild_is_one_fault_before_and_after_the_files_are_applied(bed):
+def test_doctor_reports_single_cluster_id_fault_after_cluster_rebuild(bed):
     rebuild_cluster(bed)
     start(bed, cluster=uid_of_cluster(bed))
     for files in ([], FILES, [person("new")]):
@@ -68,7 +71,7 @@ def test_a_rebuild_is_one_fault_before_and_after_the_files_are_applied(bed):
     assert doctor(bed, **advised) == []
 
 
-def test_what_another_cluster_owns_or_holds_stays_in_sight(bed):
+def test_doctor_lists_accounts_and_held_deletions_owned_by_another_cluster(bed):
     for name in PEOPLE:
         bed.delete(USER, name)
     wait(bed)
@@ -79,7 +82,7 @@ def test_what_another_cluster_owns_or_holds_stays_in_sight(bed):
     assert "cem (its deletion is held, and it still gives access), user boss" in found
 
 
-def test_a_rebuild_names_lost_secrets_and_whoever_stays_out_or_has_no_file(bed):
+def test_doctor_reports_lost_secrets_and_disabled_or_orphaned_accounts_after_rebuild(bed):
     app = user("app", passwordPolicy="Generate", groups=[])
     planning.apply(bed, [app])
     command(bed, "disable", "ann", "--yes")
@@ -101,7 +104,7 @@ def test_a_rebuild_names_lost_secrets_and_whoever_stays_out_or_has_no_file(bed):
     assert doctor(bed) == [cem, ben, application]
 
 
-def test_two_operators_with_one_id_are_one_finding_until_one_stops(bed):
+def test_doctor_reports_two_operators_sharing_cluster_id_as_single_finding(bed):
     other = SecondOperatorBed(bed, "other", **asdict(bed.operator.settings))
     other.home = bed.home
     rebuild_cluster(other)
@@ -117,7 +120,7 @@ def test_two_operators_with_one_id_are_one_finding_until_one_stops(bed):
 
 
 @pytest.mark.parametrize("how", ["slowly", "disabled", "confirmed"])
-def test_only_unconfirmed_deletions_that_destroy_passwords_count_for_a_day(bed, how):
+def test_doctor_warns_for_a_day_after_unconfirmed_deletions_destroy_three_passwords(bed, how):
     if how == "disabled":
         planning.apply(bed, [person("ann", disabled=True)])
     for name in PEOPLE:
@@ -132,7 +135,7 @@ def test_only_unconfirmed_deletions_that_destroy_passwords_count_for_a_day(bed, 
     assert doctor(bed) == [listing]
 
 
-def test_policies_are_compared_with_the_guards(bed):
+def test_doctor_reports_deletion_policies_that_do_not_suit_mass_deletion_settings(bed):
     planning.apply(
         bed, [user("ann"), person("boss", groups=["lldap_admin"], deletionPolicy="Retain")]
     )
@@ -143,7 +146,7 @@ def test_policies_are_compared_with_the_guards(bed):
         assert re.search(f"^ACTION .*{harm} user ben, user cem, group staff\n", found)
 
 
-def test_members_whom_only_the_guard_keeps_are_named(bed):
+def test_doctor_reports_member_kept_only_by_mass_deletion_guard(bed):
     name, readers = "default--lldap-strict-readonly", "lldap_strict_readonly"
     file = group(name, displayName=readers, allowedNamespaces=["auth"])
     planning.apply(bed, [file, user("app", "auth", passwordPolicy="Generate", groups=[readers])])
@@ -155,7 +158,7 @@ def test_members_whom_only_the_guard_keeps_are_named(bed):
     assert doctor(bed) == []
 
 
-def test_a_password_on_a_disabled_account_needs_attention_and_a_repaired_name_does_not(bed):
+def test_doctor_demands_action_for_password_on_disabled_account_but_not_for_other_drift(bed):
     planning.apply(bed, [person("ann", disabled=True), person("ben", displayName="Ben")])
     bed.lldap.set_password("ann", "from an open browser")
     wait(bed)
@@ -170,7 +173,7 @@ def test_a_password_on_a_disabled_account_needs_attention_and_a_repaired_name_do
     assert "expiresAt" not in session + repairs
 
 
-def test_a_restore_is_one_finding_that_says_who_is_back_and_whose_reset_is_lost(bed):
+def test_doctor_lists_accounts_affected_by_lldap_restore_in_single_finding(bed):
     Directory(bed).make_user("dan")
     planning.apply(bed, [person("ben", passwordPolicy="GenerateOnce"), person("dan")])
     backup = bed.lldap.snapshot()
@@ -202,7 +205,7 @@ def test_a_restore_is_one_finding_that_says_who_is_back_and_whose_reset_is_lost(
     assert found.startswith("note ")
 
 
-def test_objects_are_listed_by_cause(bed):
+def test_doctor_groups_failing_objects_by_cause(bed):
     planning.apply(bed, [person(each, email=f"{each}@", groups=["staf"]) for each in PEOPLE])
     planning.apply(bed, [person("dan", groups=["other"])])
     addresses, misspelt, missing = doctor(bed)
@@ -210,7 +213,7 @@ def test_objects_are_listed_by_cause(bed):
     assert "people/dan" in missing
 
 
-def test_doctor_waits_for_objects_in_progress_but_not_for_ever(bed):
+def test_doctor_waits_at_most_30_seconds_for_unreconciled_objects(bed):
     def seconds_and_mentions(name):
         began, said = bed.clock.monotonic(), command(bed, "doctor")[1]
         return round(bed.clock.monotonic() - began), name in said
@@ -225,7 +228,7 @@ def test_doctor_waits_for_objects_in_progress_but_not_for_ever(bed):
     assert seconds_and_mentions("fay") == (30, True)
 
 
-def test_a_missing_permission_for_secrets_is_foreseen_and_is_one_fault(bed, monkeypatch):
+def test_plan_and_doctor_report_missing_permission_to_create_secrets(bed, monkeypatch):
     files = [
         user(name, ns, passwordPolicy="Generate") for name, ns in (("a", "auth"), ("b", "apps"))
     ]
@@ -244,13 +247,13 @@ def test_a_missing_permission_for_secrets_is_foreseen_and_is_one_fault(bed, monk
     assert re.search("^WRONG .* in apps, auth.*\n.*LldapUser apps/b, LldapUser auth/a", found)
 
 
-def test_plan_passes_over_a_used_first_password(bed):
+def test_plan_shows_no_change_after_user_replaces_generate_once_password(bed):
     planning.apply(bed, files := [person("dan", passwordPolicy="GenerateOnce")])
     bed.lldap.set_password("dan", "a new one of his own")
     assert planning.lines(bed, files) == ["nothing to do"]
 
 
-def test_plan_names_a_removed_file_and_a_missing_namespace(bed, tmp_path):
+def test_plan_warns_of_removed_manifest_and_missing_namespace(bed, tmp_path):
     file = tmp_path / "all.yaml"
     file.write_bytes(stream_of(FILES[:-1]).read())
     assert planning.lines(bed, None, file, "-n=people") == ["nothing to do"]

@@ -1,4 +1,4 @@
-"""`password`, `reset-password` and `disable`."""
+"""Tests for the commands `password`, `reset-password` and `disable`."""
 
 import base64
 import io
@@ -19,7 +19,7 @@ def change_bob(admin, **body):
     admin.bed.merge("LldapUser", "bob", body, "people")
 
 
-def test_a_first_password_is_printed_from_when_it_works_until_it_is_changed(admin):
+def test_password_command_prints_initial_password_until_user_changes_password(admin):
     admin.bed.user("carol", "apps", object="other-name", passwordPolicy="GenerateOnce")
     code, out, err = admin.run("password Carol")
     assert (code, err, admin.logs_in("carol", out)) == (0, "", True)
@@ -31,7 +31,7 @@ def test_a_first_password_is_printed_from_when_it_works_until_it_is_changed(admi
     assert "`kubectl lldap reset-password carol -n apps`" in err
 
 
-def test_password_prints_a_table_for_several_names_and_reports_those_without_one(admin):
+def test_password_command_prints_table_for_several_users_and_reports_failures(admin):
     for name in ("carol", "maximilian"):
         admin.bed.user(name, "people", passwordPolicy="GenerateOnce")
     code, out, err = admin.run("password maximilian bob Carol nobody carol")
@@ -46,13 +46,15 @@ def test_password_prints_a_table_for_several_names_and_reports_those_without_one
     assert admin.run("password carol").out == f"{passwords['carol']}\n"
 
 
-def test_password_prints_no_table_if_no_account_has_a_password(admin):
+def test_password_command_prints_no_table_if_no_account_has_generated_password(admin):
     code, out, _ = admin.run("password bob nobody")
     assert (code, out) == (1, "")
 
 
 @pytest.mark.parametrize("lines", [["reset-password bob -y"], ["disable bob -y", "enable bob"]])
-def test_new_password_comes_with_a_warning_that_names_a_section_of_the_manual(admin, lines):
+def test_reset_password_and_enable_warn_of_old_sessions_and_cite_existing_manual_section(
+    admin, lines
+):
     *_, (code, _, err) = map(admin.run, lines)
     (warning,) = (line for line in err.splitlines() if "30 days can still get in" in line)
     section = warning.split('"')[1]
@@ -60,7 +62,7 @@ def test_new_password_comes_with_a_warning_that_names_a_section_of_the_manual(ad
     assert f"\n## {section}\n" in (DOCS / "guides/joining-and-leaving.md").read_text()
 
 
-def test_a_password_that_is_being_replaced_is_not_printed(admin):
+def test_password_command_waits_for_new_password_when_replacement_is_pending(admin):
     bed = admin.bed
     first = admin.run("reset-password bob --yes").out
     bed.annotate("LldapUser", "bob", RESET_PASSWORD_ANNOTATION, "by hand", "people")
@@ -73,7 +75,7 @@ def test_a_password_that_is_being_replaced_is_not_printed(admin):
     assert (admin.logs_in("wiki", first), admin.logs_in("wiki", second)) == (False, True)
 
 
-def test_an_edited_secret_is_printed_only_once_its_password_works(admin):
+def test_password_command_prints_edited_secret_only_after_lldap_has_new_password(admin):
     admin.bed.user("wiki", "apps", passwordPolicy="Generate")
     admin.bed.run(3)
     data = {"password": base64.b64encode(b"typed into the Secret").decode()}
@@ -85,7 +87,7 @@ def test_an_edited_secret_is_printed_only_once_its_password_works(admin):
     assert admin.logs_in("wiki", admin.run("password wiki").out)
 
 
-def test_a_secret_that_the_operator_may_not_write_fails_the_command_at_once(admin):
+def test_password_commands_fail_immediately_when_operator_may_not_write_secrets(admin):
     bed, began = admin.bed, admin.bed.clock.monotonic()
     bed.api_transport.before = lambda call: (
         status_answer(403, "Forbidden") if call.path.endswith("people/secrets") else None
@@ -98,7 +100,7 @@ def test_a_secret_that_the_operator_may_not_write_fails_the_command_at_once(admi
 
 
 @pytest.mark.parametrize("earlier_resets", [0, 1])
-def test_a_reset_that_a_restore_undid_is_not_blamed_on_the_person(admin, earlier_resets):
+def test_password_command_reports_when_lldap_restore_undid_password_reset(admin, earlier_resets):
     for _ in range(earlier_resets):
         admin.run("reset-password bob --yes")
     dump = admin.bed.lldap.snapshot()
@@ -109,7 +111,7 @@ def test_a_reset_that_a_restore_undid_is_not_blamed_on_the_person(admin, earlier
     assert (code, out, "a restore of lldap undid" in err) == (1, "", True), err
 
 
-def test_an_exported_person_keeps_the_password_until_a_reset_which_needs_no_edit(admin):
+def test_adopted_account_keeps_password_until_reset_password_is_confirmed(admin):
     err = admin.run("password bob").err
     assert ("adopted an existing account" in err, "reset-password" in err) == (True, False)
     assert "only to the person who had it" in admin.run("reset-password bob").err
@@ -123,7 +125,7 @@ def test_an_exported_person_keeps_the_password_until_a_reset_which_needs_no_edit
         former = out
 
 
-def test_initial_only_is_reset_to_its_secret(admin):
+def test_reset_password_uses_referenced_secret_when_policy_is_initial_only(admin):
     change_bob(admin, spec={"passwordPolicy": "InitialOnly", "passwordSecretRef": {"name": "own"}})
     assert "Secret people/own" in admin.run("reset-password bob --yes").err
     admin.bed.secret("own", "what the admin chose", "people")
@@ -144,7 +146,9 @@ def test_initial_only_is_reset_to_its_secret(admin):
         ("disable", {"metadata": {"annotations": {PAUSED_ANNOTATION: "true"}}}, "paused"),
     ],
 )
-def test_what_cannot_work_is_refused_at_once_without_a_change(admin, command, change, advice):
+def test_reset_password_and_disable_fail_fast_without_changes_when_precondition_is_unmet(
+    admin, command, change, advice
+):
     bed = admin.bed
     bed.secret("own", "somebody's secret", "people")
     change_bob(admin, **change)
@@ -156,7 +160,7 @@ def test_what_cannot_work_is_refused_at_once_without_a_change(admin, command, ch
 
 
 @pytest.mark.parametrize("trouble", ["operator runs", "LldapUnavailable", "Forbidden", "Ctrl-C"])
-def test_a_reset_that_failed_does_not_happen_later(admin, trouble):
+def test_failed_or_interrupted_reset_password_does_not_take_effect_later(admin, trouble):
     bed, before = admin.bed, admin.bed.api_transport.before
     if trouble == "operator runs":
         admin.meanwhile = lambda: None
@@ -182,7 +186,7 @@ def test_a_reset_that_failed_does_not_happen_later(admin, trouble):
 
 
 @pytest.mark.parametrize("command", ["disable", "reset-password"])
-def test_only_a_yes_on_a_terminal_destroys_the_password(admin, command):
+def test_disable_and_reset_password_proceed_only_after_confirmation_on_terminal(admin, command):
     for stdin, code in ((io.BytesIO(b"y\n"), 1), (Keyboard(b"\n"), 1), (Keyboard(b"Y\n"), 0)):
         ended, _, err = admin.run(f"{command} bob", stdin=stdin)
         admin.bed.run(3)
@@ -191,7 +195,7 @@ def test_only_a_yes_on_a_terminal_destroys_the_password(admin, command):
         assert "LldapUser people/bob" in err
 
 
-def test_disabling_outlasts_an_apply_and_has_the_manager_that_flux_keeps(admin):
+def test_disable_survives_reapply_and_uses_field_manager_that_flux_preserves(admin):
     code, _, err = admin.run("disable bob --yes")
     assert (code, admin.logs_in("bob")) == (0, False)
     assert "`kubectl lldap disable bob --output accounts`" in err
@@ -203,12 +207,12 @@ def test_disabling_outlasts_an_apply_and_has_the_manager_that_flux_keeps(admin):
     assert admin.run("disable bob").code == 0, "there is nothing to ask the second time"
 
 
-def test_without_lldap_the_question_names_the_declared_built_in_groups_and_says_so(admin):
+def test_disable_prompt_lists_built_in_groups_from_spec_when_lldap_is_unreachable(admin):
     err = admin.run("disable alice").err
     assert ("is in lldap_admin" in err, "only spec.groups" in err) == (True, True)
 
 
-def test_disabling_warns_of_a_file_that_undoes_it_and_works_for_an_expired_account(admin):
+def test_disable_succeeds_for_expired_user_and_warns_when_manifest_sets_disabled_false(admin):
     with (admin.folder / "people/users/bob.yaml").open("a") as file:
         file.write('  disabled: false\n  expiresAt: "2020-01-01"\n')
     admin.apply()
@@ -216,7 +220,7 @@ def test_disabling_warns_of_a_file_that_undoes_it_and_works_for_an_expired_accou
     assert (code, "a sync may enable the account" in err) == (0, True)
 
 
-def test_disabling_in_an_outage_is_no_success_but_happens_afterwards(admin):
+def test_disable_exits_1_during_lldap_outage_but_takes_effect_afterwards(admin):
     admin.bed.lldap.hooks.append(refuse)
     code, out, err = admin.run("disable bob --yes --timeout 10s")
     assert (code, out, "MAY STILL LOG IN" in err, "LldapUnavailable" in err) == (1, "", True, True)
@@ -225,7 +229,7 @@ def test_disabling_in_an_outage_is_no_success_but_happens_afterwards(admin):
     assert not admin.logs_in("bob")
 
 
-def test_the_object_that_has_the_account_is_meant_and_an_instance_is_never_guessed(admin):
+def test_disable_picks_owning_lldapuser_and_refuses_username_found_in_several_instances(admin):
     for name in ("bobb", "bob@by-hand.example"):
         assert 'the nearest is "bob"' in admin.run(f"disable {name} --yes").err
     admin.bed.user("bob", "apps")

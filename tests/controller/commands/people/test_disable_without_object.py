@@ -1,4 +1,4 @@
-"""`disable` for an account that has no LldapUser yet."""
+"""Tests for running `disable` on an lldap account that has no LldapUser yet."""
 
 import shlex
 from pathlib import Path
@@ -25,7 +25,7 @@ def objects_of_walt(cli_bed):
 
 
 @pytest.mark.parametrize("group", ["lldap_admin", "family"])
-def test_disable_locks_out_from_people_if_the_folders_namespace_may_not_adopt(cli_bed, group):
+def test_disable_uses_virtual_group_namespace_if_folder_namespace_may_not_adopt(cli_bed, group):
     cli_bed.web_ui.make_user("walt", group)
     write({"lldap/kustomization.yaml": {"namespace": "auth", "resources": []}})
     said = cli_bed.must(DISABLE, code=1)
@@ -37,14 +37,14 @@ def test_disable_locks_out_from_people_if_the_folders_namespace_may_not_adopt(cl
     assert "in a folder that is applied to people" in said
 
 
-def test_disable_uses_the_folders_namespace_for_an_unprivileged_account(cli_bed):
+def test_disable_creates_lldapuser_in_kustomization_namespace_for_unprivileged_account(cli_bed):
     cli_bed.web_ui.make_user("walt")
     write({"lldap/kustomization.yaml": {"namespace": "auth", "resources": []}})
     cli_bed.must(DISABLE)
     assert (cli_bed.logs_in("walt"), objects_of_walt(cli_bed)) == (False, ["auth/walt"])
 
 
-def test_disable_names_a_working_command_if_the_given_namespace_may_not_adopt(cli_bed):
+def test_disable_advises_working_command_if_given_namespace_may_not_adopt_account(cli_bed):
     cli_bed.web_ui.make_user("walt", "lldap_admin")
     advised = cli_bed.must(f"{DISABLE} -n auth", code=1).split("`")[1]
     assert (cli_bed.logs_in("walt"), objects_of_walt(cli_bed)) == (True, [])
@@ -56,12 +56,13 @@ def test_disable_names_a_working_command_if_the_given_namespace_may_not_adopt(cl
     ("address", "declared"),
     [
         ("walt@example.org ", "walt@example.org"),
-        ("bob@by-hand.example\u200b", "@unknown.invalid"),  # bob has the visible part.
+        # Without the zero-width space, this address would be the same as bob's.
+        ("bob@by-hand.example\u200b", "@unknown.invalid"),
         ("w" * 300, "@unknown.invalid"),
     ],
     ids=["trailing space", "taken without the invisible character", "too long"],
 )
-def test_disable_locks_out_an_account_whose_address_is_invalid(cli_bed, address, declared):
+def test_disable_locks_out_account_with_invalid_email_address(cli_bed, address, declared):
     cli_bed.web_ui.make_user("walt", "family")
     cli_bed.web_ui.edit("walt", mail=address)
     assert "which spec.email cannot hold" in cli_bed.must("disable walt --yes --output accounts")
@@ -70,7 +71,7 @@ def test_disable_locks_out_an_account_whose_address_is_invalid(cli_bed, address,
     assert cli_bed.logs_in("walt", cli_bed.must("enable walt --output accounts"))
 
 
-def test_disable_names_an_unreadable_owner_attribute(cli_bed):
+def test_disable_fails_with_advice_when_owner_attribute_is_malformed(cli_bed):
     cli_bed.web_ui.make_user("walt", owner_attr="alice")
     assert "empty the field Kubernetes-owner" in cli_bed.must(DISABLE, code=1)
 
@@ -87,7 +88,7 @@ def test_disable_creates_the_object_under_the_name_that_kustomize_will_apply(cli
     assert cli_bed.logs_in("walt", cli_bed.must("enable walt --output lldap"))
 
 
-def test_account_stays_disabled_if_the_applied_name_is_ambiguous_and_the_advice_is_followed(
+def test_account_stays_disabled_after_lldapuser_is_replaced_by_prefixed_kustomize_copy(
     cli_bed,
 ):
     cli_bed.web_ui.make_user("walt", "family")

@@ -1,4 +1,8 @@
-"""`disable` and `enable`: their question, their files, and the tools that apply those."""
+"""Tests for the commands `disable` and `enable`.
+
+They cover the confirmation prompt, the edits to manifest files, and applying the edited files with
+Flux, Helm and kubectl.
+"""
 
 from pathlib import Path
 
@@ -24,7 +28,7 @@ def is_unapplied(cli_bed, name):
     return is_unapplied_lock_out(Resource(cli_bed.bed.get(USER, name)), cli_bed.bed.clock.now())
 
 
-def test_the_question_names_built_in_groups_from_the_web_ui_and_the_last_admin(cli_bed):
+def test_confirmation_prompt_warns_of_built_in_group_membership_and_last_admin(cli_bed):
     cli_bed.web_ui.add("bob", "lldap_strict_readonly")
     for command in ("disable", "reset-password"):
         assert "is in lldap_strict_readonly" in cli_bed.must(f"{command} bob", code=1)
@@ -36,7 +40,7 @@ def test_the_question_names_built_in_groups_from_the_web_ui_and_the_last_admin(c
     assert "alice" in cli_bed.web_ui.members("lldap_admin")
 
 
-def test_enable_reverses_the_edits_of_disable_and_names_what_is_lost(cli_bed):
+def test_enable_reverts_manifest_edit_of_disable_and_lists_lost_groups(cli_bed):
     cli_bed.web_ui.make_group("chess", "bob")
     wait(cli_bed.bed)
     text = cli_bed.file("bob").read_text().replace("by-hand.example", "${DOMAIN}  # at home")
@@ -55,14 +59,14 @@ def test_enable_reverses_the_edits_of_disable_and_names_what_is_lost(cli_bed):
 
 
 @pytest.mark.parametrize("ending", ["  disabled: ${OUT}\n", "  [\n"])
-def test_a_file_that_cannot_be_edited_stops_enable_but_not_disable(cli_bed, ending):
+def test_uneditable_manifest_blocks_enable_but_disable_still_locks_out(cli_bed, ending):
     cli_bed.file("bob").write_text(text := cli_bed.file("bob").read_text() + ending)
     assert "Commit `disabled: true`" in cli_bed.must(f"{DISABLE} bob", code=1)
     assert "Take `disabled` out" in cli_bed.must(f"{ENABLE} bob", code=1)
     assert (cli_bed.is_out("bob"), cli_bed.file("bob").read_text()) == (True, text)
 
 
-def test_an_account_without_an_object_gets_one_file_and_no_group_is_touched(cli_bed):
+def test_disable_writes_only_user_manifest_for_account_without_lldapuser(cli_bed):
     cli_bed.web_ui.make_user("walt", "family")
     cli_bed.web_ui.make_group("chess", "walt")
     files, family = set(Path().rglob("*.yaml")), cli_bed.bed.get(GROUP, "family")["spec"]
@@ -81,20 +85,20 @@ def test_an_account_without_an_object_gets_one_file_and_no_group_is_touched(cli_
     assert "not granted: chesss" in cli_bed.must("enable walt")
 
 
-def test_a_manifest_that_cannot_be_written_is_printed(cli_bed):
+def test_disable_prints_manifest_when_output_folder_cannot_be_written(cli_bed):
     cli_bed.web_ui.make_user("walt", "family")
     Path("a-file").touch()
     assert "username: walt" in cli_bed.must("disable walt --yes --output a-file", code=1)
     assert cli_bed.is_out("walt")
 
 
-def test_no_second_object_is_made_and_none_for_the_operator(cli_bed):
+def test_disable_refuses_wrong_namespace_and_operators_own_account(cli_bed):
     assert "people/bob: leave out -n" in cli_bed.must(f"{DISABLE} bob -n apps", code=1)
     assert "operator's own account" in cli_bed.must(f"{DISABLE} admin", code=1)
     assert cli_bed.logs_in("bob")
 
 
-def test_enabling_in_an_outage_leaves_no_field_behind(cli_bed):
+def test_enable_removes_spec_disabled_even_during_lldap_outage(cli_bed):
     cli_bed.must(f"{DISABLE} bob")
     cli_bed.bed.lldap.hooks.append(refuse)
     assert "LldapUnavailable" in cli_bed.must(f"{ENABLE} bob --timeout 10", code=1)
@@ -102,7 +106,7 @@ def test_enabling_in_an_outage_leaves_no_field_behind(cli_bed):
 
 
 def sync_with_flux(cli_bed):
-    """Like the real controller, skip an object that the file would not change."""
+    """Apply bob's manifest as Flux does, skipping the apply if no value in the file differs."""
     body, live = yaml.safe_load(cli_bed.file("bob").read_text()), cli_bed.bed.get(USER, "bob")
     notes = [each["metadata"].get("annotations") for each in (body, live)]
     if notes[0] != notes[1] or any(live["spec"].get(k) != v for k, v in body["spec"].items()):
@@ -119,7 +123,7 @@ def flux_bed(cli_bed):
 
 
 @pytest.mark.parametrize("by_hand", [False, True])
-def test_enable_waits_until_flux_has_the_edit(flux_bed, by_hand):
+def test_enable_fails_until_flux_has_applied_edited_manifest(flux_bed, by_hand):
     cli_bed, text = flux_bed, flux_bed.file("bob").read_text()
     cli_bed.must(f"{DISABLE} bob")
     if by_hand:
@@ -134,7 +138,7 @@ def test_enable_waits_until_flux_has_the_edit(flux_bed, by_hand):
     assert by_hand or cli_bed.file("bob").read_text() == text
 
 
-def test_enable_gets_flux_to_apply_a_removal_that_it_has_skipped(flux_bed):
+def test_enable_edits_manifest_to_force_sync_when_flux_skipped_removal_of_disabled(flux_bed):
     cli_bed = flux_bed
     cli_bed.must(f"{DISABLE} bob")
     sync_with_flux(cli_bed)
@@ -147,7 +151,7 @@ def test_enable_gets_flux_to_apply_a_removal_that_it_has_skipped(flux_bed):
     assert cli_bed.logs_in("bob", cli_bed.must(f"{ENABLE} bob"))
 
 
-def test_under_flux_no_password_is_printed_until_the_file_was_seen(flux_bed):
+def test_enable_under_flux_prints_password_only_when_given_manifest_folder(flux_bed):
     cli_bed = flux_bed
     cli_bed.must("disable bob --yes")
     said = cli_bed.must("enable bob")
@@ -174,7 +178,7 @@ def real_cli_bed(cluster, tmp_path, monkeypatch):
 @pytest.mark.envtest
 @pytest.mark.slow
 @pytest.mark.skipif(not HELM, reason=NO_HELM)
-def test_a_lock_out_counts_as_applied_after_helm_has_patched_the_object(cluster, real_cli_bed):
+def test_doctor_stops_reporting_unapplied_disable_after_helm_upgrade(cluster, real_cli_bed):
     cli_bed, is_3 = real_cli_bed, appliers.run(cluster, HELM, "version", "--short").startswith("v3")
     Path("accounts/people").rename("accounts/templates")
     Path("accounts/Chart.yaml").write_text("apiVersion: v2\nname: people\nversion: 1.0.0\n")
@@ -197,9 +201,7 @@ def test_a_lock_out_counts_as_applied_after_helm_has_patched_the_object(cluster,
 @pytest.mark.envtest
 @pytest.mark.slow
 @pytest.mark.parametrize("way", ["--server-side", "--server-side=false"])
-def test_kubectl_applies_the_folder_after_either_command_without_a_conflict(
-    cluster, real_cli_bed, way
-):
+def test_kubectl_apply_has_no_conflict_after_disable_or_enable(cluster, real_cli_bed, way):
     cli_bed, bed = real_cli_bed, real_cli_bed.bed
 
     def apply():
@@ -233,7 +235,7 @@ def test_kubectl_applies_the_folder_after_either_command_without_a_conflict(
     assert all(cli_bed.logs_in(name, said[name]) for name in names)
 
 
-def test_enable_changes_nothing_while_somebody_else_has_the_address(cli_bed):
+def test_enable_changes_nothing_while_another_user_has_same_email(cli_bed):
     address = cli_bed.bed.get(USER, "bob")["spec"]["email"]
     cli_bed.must(f"{DISABLE} bob")
     cli_bed.must(f"create user robert --email {address} --output accounts")

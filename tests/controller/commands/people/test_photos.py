@@ -1,4 +1,8 @@
-"""On PostgreSQL, lldap tells a password's date only together with the account's photo."""
+"""Tests for commands on accounts that have a photo.
+
+On PostgreSQL, lldap cannot filter accounts by the date of their last password change. Reading that
+date then also downloads the account's photo.
+"""
 
 import pytest
 
@@ -7,7 +11,7 @@ from tests.support.oneadmin import wait
 from tests.support.pictures import picture
 
 
-def test_a_replaced_password_is_not_printed_before_the_operator_notices_it(cli_bed):
+def test_password_command_detects_changed_password_of_account_with_large_photo(cli_bed):
     cli_bed.bed.lldap.hooks.append(without_date_filter)
     cli_bed.must("reset-password carol --yes")
     for name in ("alice", "bob", "carol"):
@@ -20,7 +24,9 @@ def test_a_replaced_password_is_not_printed_before_the_operator_notices_it(cli_b
 
 
 @pytest.mark.parametrize("hooks", [[], [without_date_filter]])
-def test_disable_and_doctor_name_only_a_photo_that_is_downloaded_every_minute(cli_bed, hooks):
+def test_disable_and_doctor_warn_of_disabled_users_photo_only_if_lldap_lacks_date_filter(
+    cli_bed, hooks
+):
     cli_bed.bed.lldap.hooks.extend(hooks)
     for name in ("alice", "bob"):
         cli_bed.web_ui.set_attribute(name, "avatar", picture(20_000))

@@ -1,4 +1,7 @@
-"""In each state of bob's account, a command works, or names the step after which it does."""
+"""Tests for `disable`, `enable` and `reset-password` in each state of an account.
+
+Each command must either succeed, or fail with advice after which the command succeeds.
+"""
 
 import re
 
@@ -55,6 +58,8 @@ ENABLE, RECREATE, ADOPT = "lldap enable", "lldap recreate", "lldap adopt"
 UNPAUSE = "annotate lldapuser bob"
 
 COMMANDS = ("disable bob --yes", "enable bob", "reset-password bob --yes")
+# Each value holds the steps that lead to the state, followed by the advice expected from each of
+# the three COMMANDS. WORKS means that the command succeeds at the first attempt.
 STATES = {
     "active": ((), WORKS, WORKS, WORKS),
     "disabled": ((DISABLE,), WORKS, WORKS, ENABLE),
@@ -104,7 +109,9 @@ def follow(cli_bed, advice, said):
 
 @pytest.mark.parametrize("line", COMMANDS)
 @pytest.mark.parametrize("state", STATES)
-def test_a_command_works_or_names_the_step_that_makes_it_work(cli_bed, state, line):
+def test_disable_enable_and_reset_succeed_or_give_working_advice_in_every_account_state(
+    cli_bed, state, line
+):
     steps, *advices = STATES[state]
     for step in steps:
         step(cli_bed)

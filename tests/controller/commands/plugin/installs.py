@@ -1,4 +1,7 @@
-"""Manifests as a cluster would hold them, for kinds that the sandbox does not serve."""
+"""A fake cluster and a fake kubectl for the tests of the kubectl plugin.
+
+The plugin reads kinds that the sandbox's API server does not serve, such as Deployments.
+"""
 
 import base64
 import copy
@@ -24,7 +27,10 @@ def service(namespace="lldap", name="lldap", **spec):
 
 
 class Cluster:
-    """Answers GET from `objects`, and with 403 for paths that contain a word of `forbidden`."""
+    """A fake API client that serves GET requests from `objects`.
+
+    A request fails with 403 if its path contains any string in `forbidden`.
+    """
 
     def __init__(self, *objects, folder="operator"):
         self.objects = copy.deepcopy([*(build(folder) if folder else ()), *objects])
@@ -64,7 +70,7 @@ class Cluster:
 
 
 def write_kubectl(folder, script):
-    """Put a kubectl into the folder, which notes its arguments and its process id there."""
+    """Write a fake kubectl that records its arguments and process id, then runs `script`."""
     path = folder / "kubectl"
     path.write_text(f'#!/bin/sh\necho "$@" >> {folder}/calls; echo $$ > {folder}/pid\n{script}\n')
     path.chmod(0o755)

@@ -1,4 +1,4 @@
-"""The commands as `kubectl lldap`, with a kubeconfig and no variable."""
+"""Tests for commands run as `kubectl lldap`, with a kubeconfig but no LLDAP_* variables."""
 
 import os
 import select
@@ -35,7 +35,10 @@ WHERE = (
 
 
 class PluginBed:
-    """Has a kubeconfig whose current context leads nowhere, and whose context prod has lldap."""
+    """A test cluster with an installed operator, reachable through the kubeconfig context "prod".
+
+    The kubeconfig's current context does not exist, so a command fails if it ignores --context.
+    """
 
     def __init__(self, folder):
         self.folder = folder
@@ -76,14 +79,14 @@ def plugin_bed(tmp_path, monkeypatch):
         yield plugin_bed
 
 
-def test_the_commands_that_read_use_the_operators_lldap(plugin_bed):
+def test_access_and_export_reach_lldap_with_settings_of_discovered_operator(plugin_bed):
     code, out, err = plugin_bed.run("access", "--user", "bob")
     assert (code, out.splitlines()[1].split()[0], err) == (0, "family", "")
     code, out, err = plugin_bed.run("export", "--user=bob", "-n", "people")
     assert (code, "username: bob" in out, "working on" in err) == (0, True, False)
 
 
-def test_a_plan_knows_the_operators_recycle_bin_and_the_contexts_namespace(plugin_bed):
+def test_plan_uses_operators_recycle_bin_setting_and_kubeconfig_namespace(plugin_bed):
     user = {"apiVersion": "lldap-operator.lukidoescode.com/v1alpha1", "kind": "LldapUser"}
     user["metadata"] = {"name": "carol"}
     user["spec"] = {"username": "carol", "email": "c@example.org", "passwordPolicy": "Ignore"}
@@ -98,7 +101,7 @@ def test_a_plan_knows_the_operators_recycle_bin_and_the_contexts_namespace(plugi
     assert (code, "recycle bin" in line) == (1, True), out
 
 
-def test_a_command_that_changes_something_first_says_where(plugin_bed):
+def test_mutating_commands_first_print_context_deployment_and_lldap_url(plugin_bed):
     assert plugin_bed.run("purge", "--user=bob")[2].startswith(WHERE)
     assert plugin_bed.run("export", "--invite", "--dry-run", "-n=people")[2].startswith(
         f"# {WHERE}"
@@ -109,7 +112,7 @@ def test_a_command_that_changes_something_first_says_where(plugin_bed):
     assert "user bob in lldap is no longer owned by people/bob" in out
 
 
-def test_release_changes_nothing_without_the_permissions(plugin_bed):
+def test_release_changes_nothing_without_permission_to_read_operator_secret(plugin_bed):
     plugin_bed.cluster.forbidden = {"secrets"}
     code, out, err = plugin_bed.run("release", "--all")
     assert (code, out) == (2, "")
@@ -118,7 +121,7 @@ def test_release_changes_nothing_without_the_permissions(plugin_bed):
 
 
 @pytest.mark.parametrize("program", [PLUGIN, PROGRAM])
-def test_release_frees_only_the_objects_without_an_operator_or_under_its_released_name(
+def test_release_keeps_owner_attributes_when_operator_is_missing_or_not_run_as_plugin(
     plugin_bed, program
 ):
     if program == PLUGIN:
@@ -129,13 +132,13 @@ def test_release_frees_only_the_objects_without_an_operator_or_under_its_release
     assert "no longer owned" not in out
 
 
-def test_with_lldap_url_no_operator_is_looked_for(plugin_bed, monkeypatch):
+def test_plugin_skips_operator_discovery_when_lldap_url_is_set(plugin_bed, monkeypatch):
     monkeypatch.setenv("LLDAP_URL", "http://127.0.0.1:1")
     code, _, err = plugin_bed.run("access")
     assert (code, "LLDAP_ADMIN_PASSWORD" in err, plugin_bed.cluster.asked) == (2, True, [])
 
 
-def test_a_kubeconfig_may_be_a_pipe(plugin_bed):
+def test_plugin_reads_kubeconfig_from_pipe(plugin_bed):
     readable, writable = os.pipe()
     os.write(writable, (plugin_bed.folder / "config").read_bytes())
     os.close(writable)
@@ -152,7 +155,9 @@ def test_a_kubeconfig_may_be_a_pipe(plugin_bed):
         (0, 0, False, "WRONG   operator: Deployment lldap-operator/lldap-operator is scaled to 0"),
     ],
 )
-def test_doctor_says_what_a_port_forward_would_hide(plugin_bed, replicas, ready, is_cut_off, line):
+def test_doctor_reports_operator_readiness_and_operators_own_lldap_connection(
+    plugin_bed, replicas, ready, is_cut_off, line
+):
     deployment = plugin_bed.cluster.one("Deployment")
     deployment["spec"]["replicas"], deployment["status"] = replicas, {"readyReplicas": ready}
     plugin_bed.cluster.container["image"] = "lldap-operator:0.3.0"
@@ -166,7 +171,7 @@ def test_doctor_says_what_a_port_forward_would_hide(plugin_bed, replicas, ready,
     assert "note    version: the operator is 0.3.0" in out
 
 
-def test_purge_deletes_nothing_in_a_dry_run_and_refuses_on_standard_error(plugin_bed):
+def test_purge_dry_run_predicts_real_output_and_deletes_nothing(plugin_bed):
     bed = plugin_bed.bed
     code, out, err = plugin_bed.run("purge", "--user=bob")
     assert (code, out, "user bob is not in the recycle bin" in err) == (1, "", True)
@@ -182,20 +187,20 @@ def test_purge_deletes_nothing_in_a_dry_run_and_refuses_on_standard_error(plugin
     assert plugin_bed.run("access", "--user=app")[0] == 1
 
 
-def test_advice_on_both_streams_has_the_context(plugin_bed):
+def test_advised_commands_include_context_flag_on_stdout_and_stderr(plugin_bed):
     plugin_bed.cluster.one("Deployment")["spec"]["replicas"] = 0
     out = plugin_bed.run("doctor", "--namespace", "lldap-operator")[1]
     assert "kubectl --context prod -n lldap-operator scale deployment" in out
     assert "`kubectl lldap doctor --context prod`" in plugin_bed.run("purge", "--user=bob")[2]
 
 
-def test_access_says_what_a_namespace_means(plugin_bed):
+def test_access_treats_namespace_flag_as_namespace_of_operator(plugin_bed):
     assert "Leave the namespace out" in plugin_bed.run("access", "-n", "people")[2]
     code, _, err = plugin_bed.run("access", "-n", "lldap-operator")
     assert (code, "Deployment lldap-operator/lldap-operator" in err) == (0, True)
 
 
-def test_an_lldap_that_cannot_be_forwarded_to_is_reached_as_the_message_says(plugin_bed):
+def test_advised_lldap_url_flag_works_when_port_forward_is_impossible(plugin_bed):
     del plugin_bed.cluster.one("Service")["spec"]["selector"]
     write_kubectl(plugin_bed.folder, "exit 1")
     advice = "--operator-namespace lldap-operator --lldap-url"
@@ -207,7 +212,7 @@ def test_an_lldap_that_cannot_be_forwarded_to_is_reached_as_the_message_says(plu
     )
 
 
-def test_credentials_are_loaded_once_for_a_command(plugin_bed, monkeypatch):
+def test_kubeconfig_credentials_are_loaded_once_per_command(plugin_bed, monkeypatch):
     monkeypatch.setattr(servers, "connect", connect := Mock(wraps=servers.connect))
     code = plugin_bed.run("export", "--undeclared", "--invite", "--dry-run")[0]
     assert (code, connect.call_count) == (0, 1)
@@ -236,7 +241,9 @@ sys.exit(plugin())
 @pytest.mark.slow
 @pytest.mark.skipif(not shutil.which("pgrep"), reason="needs pgrep")
 @pytest.mark.parametrize("names", ["HUP TERM", "USR1"])
-def test_a_signal_leaves_no_key_and_no_forward_behind_a_wrapper_script(plugin_bed, names):
+def test_signal_removes_key_file_and_stops_port_forward_started_by_wrapper_script(
+    plugin_bed, names
+):
     (private := plugin_bed.folder / "private").mkdir()
     os.mkfifo(fifo := plugin_bed.folder / "held-open-by-the-forward")
     write_kubectl(plugin_bed.folder, f"({forwarding(1)}) 3> {fifo}; exit")

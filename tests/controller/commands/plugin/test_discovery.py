@@ -1,4 +1,4 @@
-"""Which Deployment is the operator, and which settings it has."""
+"""Tests for how the kubectl plugin finds the operator's Deployment and reads its settings."""
 
 import copy
 from pathlib import Path
@@ -22,7 +22,7 @@ def settings(cluster, folder, own=None, **flags):
     return operator_environ(find(cluster), own or {}, flags, folder)
 
 
-def test_an_install_by_kustomize_gives_its_settings_and_writes_no_password(tmp_path):
+def test_discovery_reads_settings_of_kustomize_install_without_writing_password_to_disk(tmp_path):
     stale = {"LLDAP_ADOPTION": "Always", "WATCH_NAMESPACES": "x", "HOME": "/home/ann"}
     found = settings(Cluster(secret(), folder="one-admin"), tmp_path, stale)
     assert found["LLDAP_URL"] == "http://lldap.lldap.svc:17170"
@@ -33,7 +33,7 @@ def test_an_install_by_kustomize_gives_its_settings_and_writes_no_password(tmp_p
     assert Path(found["LLDAP_PASSWORD_HASH_KEY_FILE"]).parent == tmp_path
 
 
-def test_an_install_by_helm_is_found_under_any_name_with_its_own_keys_and_ca(tmp_path):
+def test_discovery_reads_helm_install_with_custom_name_secret_keys_and_ca(tmp_path):
     lldap = {"existingSecret": "s", "secretKeys": {"password": "p", "hashKey": "h"}}
     lldap["ca"] = {"secret": "s", "key": "c"}
     release = render("people", "auth", fullnameOverride="idm", instance="team", lldap=lldap)
@@ -44,7 +44,7 @@ def test_an_install_by_helm_is_found_under_any_name_with_its_own_keys_and_ca(tmp
     assert Path(found["LLDAP_CA_FILE"]).read_bytes() == b"PEM"
 
 
-def test_a_look_alike_counts_only_if_its_namespace_is_named():
+def test_discovery_ignores_look_alike_deployment_unless_its_namespace_is_given():
     copies = [each for each in copy.deepcopy(build("operator")) if "namespace" in each["metadata"]]
     for each in copies:
         each["metadata"]["namespace"] = "aaa"
@@ -54,7 +54,7 @@ def test_a_look_alike_counts_only_if_its_namespace_is_named():
     assert find(Cluster(*copies), namespace="aaa").deployment.namespace == "aaa"
 
 
-def test_several_operators_are_listed_without_reading_a_secret():
+def test_discovery_lists_several_operators_without_reading_secrets():
     cluster = Cluster(*build("second-instance"))
     with pytest.raises(DiscoveryError) as caught:
         find(cluster)
@@ -69,7 +69,7 @@ def test_several_operators_are_listed_without_reading_a_secret():
         find(cluster, "tem")
 
 
-def test_an_operator_that_cannot_be_read_does_not_make_another_the_only_one():
+def test_discovery_still_requires_instance_flag_when_second_operator_is_unreadable():
     cluster = Cluster(*build("second-instance"))
     cluster.forbidden = {"/lldap-operator-team/"}
     with pytest.raises(DiscoveryError, match="Choose one with --lldap-instance"):
@@ -89,14 +89,14 @@ def test_an_operator_that_cannot_be_read_does_not_make_another_the_only_one():
         ("secrets", "get secrets lldap-operator in namespace lldap-operator.*deploy/plugin-role"),
     ],
 )
-def test_a_missing_permission_is_named(tmp_path, resource, words):
+def test_discovery_error_names_missing_rbac_permission(tmp_path, resource, words):
     cluster = Cluster(secret())
     cluster.forbidden = {resource}
     with pytest.raises(DiscoveryError, match=f"^you may not {words}"):
         settings(cluster, tmp_path)
 
 
-def test_variables_and_flags_win_as_in_a_pod(tmp_path):
+def test_discovery_resolves_env_from_env_and_args_with_pod_precedence(tmp_path):
     cluster = Cluster(secret(), secret(name="more", ADOPTION=b"Never", BASE_DN=b"dc=a", h=b"auth"))
     cluster.container["envFrom"] += [
         {"prefix": "LLDAP_", "secretRef": {"name": "more"}},
@@ -114,7 +114,7 @@ def test_variables_and_flags_win_as_in_a_pod(tmp_path):
     assert (found["WATCH_NAMESPACES"], "KUBECONFIG" in found) == ("auth", False)
 
 
-def test_a_file_is_found_in_a_projected_volume_under_a_sub_path(tmp_path):
+def test_discovery_reads_password_from_projected_volume_with_sub_path(tmp_path):
     cluster = Cluster(secret(), secret(name="other", key=b"other password"))
     source = {"secret": {"name": "other", "items": [{"key": "key", "path": "a/b"}]}}
     volumes = cluster.one("Deployment")["spec"]["template"]["spec"]["volumes"]
@@ -124,7 +124,7 @@ def test_a_file_is_found_in_a_projected_volume_under_a_sub_path(tmp_path):
     assert settings(cluster, tmp_path)["LLDAP_ADMIN_PASSWORD"] == "other password"
 
 
-def test_a_path_of_the_pod_never_means_a_file_of_this_machine(tmp_path):
+def test_discovery_does_not_read_local_file_for_path_in_pod_spec(tmp_path):
     (mine := tmp_path / "mine").write_text("a file of the user")
     cluster = Cluster(secret())
     cluster.container["env"].append({"name": "LLDAP_ADMIN_PASSWORD_FILE", "value": str(mine)})
@@ -137,6 +137,6 @@ def test_a_path_of_the_pod_never_means_a_file_of_this_machine(tmp_path):
 @pytest.mark.parametrize(
     ("objects", "words"), [((), "does not exist"), ([secret(password=b"x")], "has no key hash-key")]
 )
-def test_a_secret_that_is_missing_or_incomplete_is_named(tmp_path, objects, words):
+def test_discovery_error_names_missing_secret_or_secret_key(tmp_path, objects, words):
     with pytest.raises(DiscoveryError, match=f"^Secret lldap-operator/lldap-operator {words}"):
         settings(Cluster(*objects), tmp_path)

@@ -1,4 +1,4 @@
-"""Which hosts are reached through kubectl, and what becomes of that process."""
+"""Tests for when the plugin uses `kubectl port-forward`, and how it manages that process."""
 
 import os
 import signal
@@ -49,7 +49,9 @@ def tunnels(folder, script=None, forbidden=(), seconds=30.0):
         ("127.0.0.1", HOME, f"deployment/{HOME}"),
     ],
 )
-def test_a_host_in_the_cluster_is_forwarded_once(tmp_path, host, namespace, target):
+def test_in_cluster_host_starts_single_port_forward_that_ends_on_close(
+    tmp_path, host, namespace, target
+):
     with tunnels(tmp_path) as opened:
         assert opened.reach(host, 80) == opened.reach(host, 80) == ("127.0.0.1", 4711)
     (call,) = (tmp_path / "calls").read_text().splitlines()
@@ -64,7 +66,7 @@ def test_a_host_in_the_cluster_is_forwarded_once(tmp_path, host, namespace, targ
 @pytest.mark.parametrize(
     "host", ["lldap.example.org", "nas.lan", "a.b.svc.example.org", "10.1.2.3"]
 )
-def test_a_host_outside_is_reached_directly(tmp_path, host):
+def test_external_host_is_reached_without_port_forward(tmp_path, host):
     with tunnels(tmp_path) as opened:
         assert opened.reach(host, 80) == (host, 80)
         assert opened.reach("nas.lldap.svc", 80) == ("nas.example.org", 80)
@@ -81,12 +83,12 @@ def test_a_host_outside_is_reached_directly(tmp_path, host):
         ("near", "echo 'error: pod is not running' >&2; exit 1", r"\(error: pod is not running\)"),
     ],
 )
-def test_a_host_that_cannot_be_forwarded_is_not_tried_here(tmp_path, host, script, words):
+def test_reach_raises_forward_error_when_service_cannot_be_forwarded(tmp_path, host, script, words):
     with tunnels(tmp_path, script) as opened, pytest.raises(ForwardError, match=words):
         opened.reach(host, 80)
 
 
-def test_a_silent_kubectl_is_ended(tmp_path):
+def test_port_forward_times_out_when_kubectl_prints_nothing(tmp_path):
     with (
         tunnels(tmp_path, "exec /bin/sleep 100", seconds=0.1) as opened,
         pytest.raises(ForwardError, match=r"no answer within 0\.1 s"),
@@ -98,7 +100,7 @@ def test_a_silent_kubectl_is_ended(tmp_path):
     ("word", "right"),
     [("services", "get services lldap"), ("portforward", "create pods/portforward")],
 )
-def test_a_missing_permission_is_named(tmp_path, word, right):
+def test_port_forward_error_names_missing_rbac_permission(tmp_path, word, right):
     with (
         tunnels(tmp_path, "exit 1", {word}) as opened,
         pytest.raises(NotAllowedError, match=f"you may not {right} in namespace lldap"),
@@ -106,7 +108,7 @@ def test_a_missing_permission_is_named(tmp_path, word, right):
         opened.reach("lldap.lldap", 80)
 
 
-def test_a_kubectl_that_has_ended_is_started_again(tmp_path):
+def test_port_forward_is_restarted_after_kubectl_dies(tmp_path):
     with tunnels(tmp_path) as opened:
         opened.reach("near", 80)
         pid = int((tmp_path / "pid").read_text())

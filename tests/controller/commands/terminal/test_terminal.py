@@ -1,4 +1,4 @@
-"""Colour and progress, which only a terminal gets."""
+"""Tests for the coloured output and the progress line that commands show on a terminal."""
 
 import io
 
@@ -23,13 +23,13 @@ class Terminal(io.StringIO):
         (io.StringIO(), {}, None),
     ],
 )
-def test_only_a_terminal_that_wants_colour_gets_it(stream, environ, said):
+def test_output_is_coloured_only_on_terminal_that_allows_colour(stream, environ, said):
     text, lines = "- bob\nwarning: - x\n1 to delete", []
     colour.coloured(lines.append, colour.PLAN, stream, environ)(text)
     assert lines == [said or text]
 
 
-def test_progress_appears_after_two_quiet_seconds_and_makes_room_for_output():
+def test_progress_line_appears_after_two_seconds_and_is_erased_before_output():
     terminal, clock = Terminal(), FakeClock()
     progress = Progress("plan", terminal, clock)
     progress.request(method="GET")
