@@ -116,7 +116,7 @@ class RealApiServerBed(Bed):
     and with `clock.advance`. The namespaces of the bed are made on entering and gone afterwards.
     """
 
-    def __init__(self, plane, *, installed=False, **rules):
+    def __init__(self, plane, *, installed=False, **settings):
         """By default, the operator is an administrator of the API server.
 
         With `installed=True`, it has only the permissions of its shipped Roles. `plane` must then
@@ -125,7 +125,7 @@ class RealApiServerBed(Bed):
         self.installed = installed
         self._plane = plane
         self._user = plane.operator if installed else plane.admin
-        self._rules = rules
+        self._settings = settings
         self._stack = ExitStack()
         self._threads = []
         self.clock = ShiftedClock()  # has what a Bed needs of it

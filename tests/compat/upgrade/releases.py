@@ -11,7 +11,7 @@ import pytest
 import yaml
 
 from tests.compat.released.commits import COMMITS
-from tests.support.bed import ROOT
+from tests.support.bed import HASH_KEY_FILE, ROOT
 
 PRODUCT = ("controller", "informers", "lldap", "workqueue")
 # These start the product or raise its errors, so they must be the release's too.
@@ -45,6 +45,11 @@ def _check_out(commit, folder):
     if archive.returncode:
         pytest.skip(NO_HISTORY)
     subprocess.run(["tar", "-x"], cwd=folder, input=archive.stdout, check=True)
+    # Since 0.7.0, a release's bed reads the hash key from this file. It must be today's key, or the
+    # two versions would not accept each other's signatures.
+    key_file = folder / HASH_KEY_FILE.relative_to(ROOT)
+    key_file.parent.mkdir()
+    shutil.copy(HASH_KEY_FILE, key_file)
     return Release(folder)
 
 
@@ -68,6 +73,8 @@ class Release:
                 # Releases up to 0.7.0 call this class BesideBed.
                 bed_class = getattr(beds, "SecondOperatorBed", None) or beds.BesideBed
                 old = bed_class(bed, "operator", **rules)
+                if hasattr(old.operator, "rules"):
+                    _accept_settings_keyword(old)
                 assert sys.modules[type(old.operator).__module__].__file__.startswith(
                     str(self._folder)
                 )
@@ -83,6 +90,12 @@ class Release:
                 spec = importlib.util.spec_from_file_location(name, path)
                 sys.modules[name] = importlib.util.module_from_spec(spec)
                 spec.loader.exec_module(sys.modules[name])
+
+
+def _accept_settings_keyword(bed):
+    """Let `bed.start` take `settings=`, which the beds of releases up to 0.7.0 call `rules=`."""
+    start = bed.start
+    bed.start = lambda settings=None, **options: start(rules=settings or {}, **options)
 
 
 def _unload():
