@@ -1,4 +1,4 @@
-"""The acceptance tests use the shipped Roles and policies, on both API servers."""
+"""Fixtures that run the acceptance tests under the shipped Roles and admission policies."""
 
 import pytest
 

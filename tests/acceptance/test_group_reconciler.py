@@ -1,4 +1,4 @@
-"""The required behaviour of an LldapGroup: apply, cleanup and the built-in groups."""
+"""Tests the required behaviour of an LldapGroup: apply, cleanup and the built-in groups."""
 
 from controller.api import BUILT_IN_ANNOTATION, INSTANCE_LABEL
 from tests.acceptance.observations import event_reasons, status_patch_types
@@ -119,7 +119,7 @@ def test_cleanup_deletes_group(bed, directory):
     assert not directory.has_group("devs")
 
 
-def test_group_not_found_on_deletion_is_success(bed, directory):
+def test_cleanup_succeeds_when_lldap_reports_group_not_found(bed, directory):
     bed.group("devs")
     becomes(bed, "LldapGroup", "devs")
     bed.lldap.hooks.append(before("deleteGroup", lambda: directory.delete_group("devs")))

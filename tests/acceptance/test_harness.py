@@ -1,4 +1,4 @@
-"""The required behaviour of the harness: each setting, optional interface and helper."""
+"""Tests the settings, optional handler methods and helpers of the reconcile harness."""
 
 import random
 from types import SimpleNamespace
@@ -30,7 +30,7 @@ class SettingsBed(ApiServerBed):
             self.delete()
 
     def method(self, name, answer):
-        """Notes its call, and returns or raises `answer`."""
+        """Return a stub that appends `name` to `self.calls`, then returns or raises `answer`."""
 
         def call(*_arguments):
             self.calls.append(name)
@@ -74,7 +74,7 @@ def wrapped(cause):
     return error
 
 
-def test_handler_gets_client_after_finalizer_and_cannot_set_ready(bed):
+def test_handler_runs_after_finalizer_is_added_and_cannot_set_ready_condition(bed):
     def converge(resource, client):
         assert (client, bed.get().finalizers) == ("client", [FINALIZER])
         h.ready_true(resource, "Premature", "", now=bed.clock.now)
@@ -103,7 +103,9 @@ def test_handler_conditions_are_stored_after_failure(bed):
         (OSError("hunter2"), {"resolve_failure_reason": None}, "ReconcileFailed"),
     ],
 )
-def test_resolve_failure_uses_taxonomy_or_resolve_failure_reason(bed, error, settings, reason):
+def test_resolve_error_keeps_reason_listed_in_taxonomy_or_gets_fallback_reason(
+    bed, error, settings, reason
+):
     bed.run(resolve=bed.method("resolve", error), **settings)
     assert (bed.shown(), bed.calls) == (("False", reason), ["resolve"])
     assert "hunter2" not in str([bed.ready(), bed.events])
@@ -116,7 +118,7 @@ def test_unexpected_resolve_error_shows_type_and_logs_traceback(bed, caplog):
     assert caplog.text.count("KeyError: 'mistyped'") == 1
 
 
-def test_explain_does_not_override_reason_of_reasoned_error(bed):
+def test_explain_callback_does_not_override_reason_that_error_already_has(bed):
     bed.run(bed.handler(converge=INVALID), explain=lambda _: None)
     assert bed.shown() == ("False", "Invalid")
     bed.run(resolve=bed.method("resolve", NOT_YET), explain=lambda _: None)
@@ -166,7 +168,7 @@ def test_condition_style_adds_progressing_and_degraded_conditions(bed, answer, k
     assert bed.types() == {"Ready"}
 
 
-def test_delete_semantics_hold_or_release_finalizer_after_failure():
+def test_failed_delete_keeps_finalizer_unless_best_effort_release_is_set():
     bed = SettingsBed(deleted=True)
     handler = bed.handler(delete=NOT_YET, cleanup=None)
     bed.run(handler)
@@ -176,7 +178,7 @@ def test_delete_semantics_hold_or_release_finalizer_after_failure():
     assert bed.events == [("Warning", "NotYet", "wait")] * 2
 
 
-def test_requeue_on_finalizer_add_ends_reconcile(bed):
+def test_requeue_on_finalizer_add_postpones_handler_to_next_reconcile(bed):
     assert (bed.run(requeue_on_finalizer_add=True), bed.calls) == (h.AT_ONCE, [])
     bed.run(requeue_on_finalizer_add=True)
     assert bed.calls == ["converge"]
@@ -213,7 +215,7 @@ def test_observed_generation_policy_decides_when_generation_is_written(bed, sett
         assert bed.get().recorded.get("observedGeneration") == generation
 
 
-def test_recorder_gets_warning_bounded_to_512_bytes(bed):
+def test_warning_event_message_is_escaped_and_truncated_to_512_bytes(bed):
     handler = bed.handler(converge=h.fail("Invalid", "red\x1b[31m\ncrew\x9b\u202e" + "王" * 500))
     bed.run(handler, recorder=None)
     message = bed.ready()["message"]
@@ -224,7 +226,7 @@ def test_recorder_gets_warning_bounded_to_512_bytes(bed):
 
 
 @pytest.mark.parametrize(("answer", "stamp"), [(DONE, "now"), (WORKING, None), (INVALID, None)])
-def test_stamp_success_runs_on_success_and_mirror_status_on_every_write(bed, answer, stamp):
+def test_stamp_success_hook_runs_only_on_success_and_mirror_status_hook_always(bed, answer, stamp):
     bed.run(
         bed.handler(converge=answer),
         stamp_success=lambda each: each.status.update(reconcileAt="now"),
@@ -234,7 +236,7 @@ def test_stamp_success_runs_on_success_and_mirror_status_on_every_write(bed, ans
     assert (status.get("reconcileAt"), status["userId"]) == (stamp, answer.reason)
 
 
-def test_on_status_write_gets_result_of_each_write(bed):
+def test_on_status_write_hook_receives_error_or_none_for_each_write(bed):
     errors = []
     bed.transport.before = on_write(status_answer(403, "Forbidden"), part="/status", times=1)
     for _ in range(3):
@@ -252,7 +254,7 @@ def test_cleanup_handler_runs_for_delete_and_retain_policies(policy, call):
     assert (bed.calls, bed.exists()) == ([call, "cleanup"], False)
 
 
-def test_deletion_policy_provider_on_object_prevents_delete():
+def test_delete_handler_is_skipped_when_object_returns_retain_policy():
     class Kept(h.Resource):
         def deletion_policy(self):
             return h.DeletionPolicy.RETAIN
@@ -305,20 +307,20 @@ def test_instances_setting_decides_which_handler_methods_run(
     assert bed.exists() is not goes
 
 
-def test_breaker_defers_ready_object_until_external_system_was_read(bed):
+def test_circuit_breaker_defers_reconcile_of_ready_object_until_first_sync(bed):
     bed.run()
     bed.run(bed.handler(migrate=None), breaker=SimpleNamespace(defer_until_synced=lambda _: True))
     assert (bed.calls, bed.shown()) == (["converge", "migrate"], ("True", "Verified"))
 
 
-def test_a_failed_migration_leaves_a_paused_object_ready_and_is_retried():
+def test_failed_migration_of_paused_object_is_retried_and_object_stays_ready():
     bed = SettingsBed(PAUSED)
     bed.run()
     assert bed.run(bed.handler(migrate=NOT_YET), **SWITCHES).requeue_after == 30
     assert (bed.shown(), bed.events) == (("True", "Paused"), [("Warning", "NotYet", "wait")])
 
 
-def test_a_failed_release_is_shown_until_the_new_instance_writes_the_status(bed):
+def test_failed_release_to_other_instance_shows_in_status_until_that_instance_writes(bed):
     bed.run()
     for service, reason in (("TO_RELEASE", "NotYet"), ("HELD", "Held"), ("TO_RELEASE", "Held")):
         result = bed.run(bed.handler(retain=NOT_YET), instances=instances(service))
@@ -349,19 +351,19 @@ def test_condition_style_true_selects_standard_condition_type():
     assert h.ConditionStyle(emit_progressing=False) == h.ConditionStyle()
 
 
-def test_mirror_status_sees_new_ready_condition():
+def test_mirror_status_hook_sees_updated_ready_condition():
     bed, seen = SettingsBed(), []
     for outcome in (DONE, WORKING):
         bed.run(bed.handler(converge=outcome), mirror_status=lambda r: seen.append(h.is_ready(r)))
     assert seen == [True, False]
 
 
-def test_failure_reason_names_unexpected_error(bed):
+def test_failure_reason_setting_becomes_ready_reason_after_unexpected_error(bed):
     bed.run(bed.handler(converge=OSError()), failure_reason="Bug")
     assert bed.shown() == ("False", "Bug")
 
 
-def test_patience_delays_warning_event(bed):
+def test_patience_setting_delays_warning_event_for_listed_reason(bed):
     handler = bed.handler(converge=NOT_YET)
     bed.run(handler, patience={"NotYet": 60})
     assert (bed.shown(), bed.events) == (("False", "NotYet"), [])
@@ -370,13 +372,13 @@ def test_patience_delays_warning_event(bed):
     assert bed.events == [("Warning", "NotYet", "wait")]
 
 
-def test_passing_error_is_retried_without_changing_ready(bed):
+def test_transient_error_is_retried_without_changing_ready_condition(bed):
     bed.run()
     result = bed.run(bed.handler(converge=h.fail("Busy", "x")), passing=lambda *_: True)
     assert (result.rate_limited, bed.shown(), bed.events) == (True, ("True", "Verified"), [])
 
 
-def test_uninstalling_releases_deletion_that_dry_run_holds():
+def test_finalizer_of_deleted_dry_run_object_is_removed_when_uninstalling():
     bed = SettingsBed(DRY, deleted=True)
     bed.run(**SWITCHES)
     assert bed.exists()
@@ -384,7 +386,7 @@ def test_uninstalling_releases_deletion_that_dry_run_holds():
     assert (bed.exists(), bed.calls) == (False, [])
 
 
-def test_dry_run_reason_paused_reason_and_paused_note_appear_in_ready():
+def test_ready_condition_shows_configured_dry_run_reason_paused_reason_and_note():
     previewed, paused = SettingsBed(DRY), SettingsBed(PAUSED)
     previewed.run(dry_run_reason="Preview", **SWITCHES)
     assert previewed.shown() == ("True", "Preview")
@@ -396,7 +398,7 @@ def test_dry_run_reason_paused_reason_and_paused_note_appear_in_ready():
 # --- helpers that work without the harness ---
 
 
-def test_reason_and_requeue_are_found_through_causes_only():
+def test_error_reason_is_found_through_exception_cause_but_not_context():
     outer, middle = RuntimeError(), OSError()
     outer.__cause__, middle.__context__ = middle, h.fail_requeue("Locked", "wait")
     assert (h.reason_of(outer), h.requeue_transient_of(outer)) == (None, False)
@@ -406,7 +408,7 @@ def test_reason_and_requeue_are_found_through_causes_only():
     assert h.reason_of(outer) is None
 
 
-def test_conditions_are_built_on_anything_with_a_status_and_a_generation():
+def test_condition_helpers_accept_any_object_with_status_and_generation():
     obj, now = SimpleNamespace(status={}, generation=3), FakeClock().now
     h.ready_true(obj, "Verified", "yes", now=now)
     assert h.ready_of(obj.status)["status"] == "True"
@@ -416,7 +418,7 @@ def test_conditions_are_built_on_anything_with_a_status_and_a_generation():
     assert found == [("Ready", "False", 3), ("Degraded", "True", 3)]
 
 
-def test_a_best_effort_status_update_returns_its_error():
+def test_best_effort_status_update_returns_error_instead_of_raising():
     bed = ApiServerBed()
     alice = bed.create()
     alice.status["userId"] = "alice"
@@ -433,7 +435,7 @@ def test_should_process_deletion_requires_deletion_and_own_finalizer():
     assert not h.should_process_deletion(bed.get(), "example.org/other")
 
 
-def test_event_helpers_bound_notes_to_512_bytes():
+def test_event_helpers_truncate_messages_to_512_bytes():
     seen = []
 
     def recorder(_resource, kind, _reason, note):
@@ -447,7 +449,7 @@ def test_event_helpers_bound_notes_to_512_bytes():
 
 
 class ControllerBed(ApiServerBed):
-    """A controller of users, each of which names the Secret of its own name."""
+    """A controller for LldapUsers, in which each user depends on the Secret with the same name."""
 
     def __init__(self, answer=lambda: h.DONE, tuning=None):
         super().__init__()
@@ -492,7 +494,7 @@ def test_controller_reconciles_on_edit_and_secret_change_but_not_on_status_write
     assert bed.reconciled() == ["alice"]
 
 
-def test_nothing_is_reconciled_before_a_watched_informer_has_listed():
+def test_controller_does_not_reconcile_until_watched_informer_has_synced():
     bed = ControllerBed()
     bed.create()
     users, _ = bed.informers
@@ -503,7 +505,7 @@ def test_nothing_is_reconciled_before_a_watched_informer_has_listed():
     assert bed.reconciled() == ["alice"]
 
 
-def test_the_secret_mapper_refuses_an_informer_and_matches_a_single_name_whole():
+def test_secret_mapper_requires_lister_and_matches_whole_secret_name():
     bed = ControllerBed()
     bed.create()
     bed.reconciled()

@@ -1,4 +1,4 @@
-"""The required behaviour of an LldapMembership: apply, references, cleanup and duplicates."""
+"""Tests the required behaviour of an LldapMembership: apply, references and cleanup."""
 
 import pytest
 
@@ -59,7 +59,7 @@ def test_membership_in_lldap_admin_works_only_from_allowed_namespace(bed):
     assert Directory(bed).members("lldap_admin") == {"admin", f"user-of-{VIRTUAL}"}
 
 
-def test_duplicate_membership_reports_conflict_and_takes_over(bed):
+def test_duplicate_membership_reports_conflict_until_first_membership_is_deleted(bed):
     directory = alice_in_devs(bed)
     bed.membership("alice", "devs", name="second")
     becomes(bed, "LldapMembership", "second", ("False", "Conflict"))
@@ -117,14 +117,15 @@ def test_membership_matches_group_shared_by_another_namespace(bed, directory):
     assert directory.members("devs") == {"alice"}
 
 
-def test_membership_names_new_display_name_while_group_is_being_renamed():
+def test_membership_message_gives_new_display_name_while_group_is_being_renamed():
     bed = Bed()
     bed.user("alice")
     bed.apply("LldapGroup", "team", {"displayName": "devs"})
     bed.group("ops")
     bed.membership("alice", "devs")
     becomes(bed, "LldapMembership", "alice-devs")
-    bed.apply("LldapGroup", "team", {"displayName": "ops"})  # The conflict delays the rename.
+    # Another LldapGroup already has the name "ops", so this rename stays pending.
+    bed.apply("LldapGroup", "team", {"displayName": "ops"})
     becomes(bed, "LldapMembership", "alice-devs", WAITS)
     advice = 'LldapGroup team is renaming the group to "ops": write that in a new LldapMembership'
     assert advice in bed.message("LldapMembership", "alice-devs")

@@ -1,4 +1,4 @@
-"""The operator as a whole: restarts, the work queue, metrics and leader election."""
+"""Tests the operator as a whole: restarts, the work queue, metrics and leader election."""
 
 from contextlib import ExitStack
 
@@ -52,7 +52,8 @@ def test_several_edits_in_a_row_cause_one_update():
     bed.clear_logs()
     for display_name in ("Al", "Ali", "Alicia"):
         bed.user("alice", displayName=display_name)
-        for informer in bed.operator.all_informers:  # The informers run, but no worker does.
+        # Deliver the edit to the informers without running a reconcile.
+        for informer in bed.operator.all_informers:
             for part in (*informer.reflectors, *informer.registrations):
                 part.step()
     becomes(bed, "LldapUser", "alice")
@@ -72,7 +73,7 @@ def test_metrics_count_successful_reconciles():
 
 @pytest.mark.slow
 def test_standby_takes_over_when_leader_stops_and_both_serve_metrics(tmp_path):
-    """Run two real processes. Each has its own URL for lldap, which identifies its calls."""
+    """Run two operator processes, each with its own lldap URL to tell their requests apart."""
     cluster, lldap, replicas = Sandbox(), new_lldap(), []
     cluster.let_in("a-token", "operator")
     leading = 'leader_election_master_status{name="lldap-operator-default"} 1'

@@ -1,4 +1,4 @@
-"""The required behaviour of an LldapUser: apply, passwords, schemas, cleanup and errors."""
+"""Tests the required behaviour of an LldapUser: apply, passwords, schemas, cleanup and errors."""
 
 import hashlib
 
@@ -48,7 +48,7 @@ def test_new_user_gets_account_password_finalizer_and_status(bed):
     assert bed.login("alice", "another") == 401
 
 
-def test_existing_account_is_adopted_and_outlives_its_object(bed):
+def test_existing_account_is_adopted_and_kept_after_lldapuser_is_deleted(bed):
     directory = Directory(bed)
     directory.make_user("alice")
     uuid = directory.uuid("alice")
@@ -61,7 +61,7 @@ def test_existing_account_is_adopted_and_outlives_its_object(bed):
     assert bed.login("alice", "alice's own password") == 200
 
 
-def test_already_exists_on_creation_continues_with_update(bed, directory):
+def test_account_is_adopted_and_updated_when_create_user_reports_duplicate(bed, directory):
     bed.lldap.hooks.append(before("createUser", lambda: directory.make_user("alice")))
     bed.user("alice", displayName="Alice")
     becomes(bed, "LldapUser", "alice")
@@ -116,7 +116,7 @@ def test_user_changes_and_errors_emit_events(bed):
 # --- passwords ---
 
 
-def test_manage_sets_new_password_when_secret_changes(bed):
+def test_password_policy_manage_sets_new_password_when_secret_changes(bed):
     bed.secret("pw", b"first-password")
     with_password(bed, policy="Manage")
     becomes(bed, "LldapUser", "alice")
@@ -127,7 +127,7 @@ def test_manage_sets_new_password_when_secret_changes(bed):
     assert bed.current("LldapUser", "alice") == VERIFIED
 
 
-def test_manage_registers_nothing_when_only_secret_labels_change(bed):
+def test_password_is_not_set_again_when_only_secret_labels_change(bed):
     bed.secret("pw", b"first-password")
     with_password(bed, policy="Manage")
     becomes(bed, "LldapUser", "alice")
@@ -151,7 +151,7 @@ def test_password_hash_is_sha256_without_hash_key():
         assert stored.endswith(hashlib.sha256(password).hexdigest())
 
 
-def test_initial_only_sets_password_once(bed):
+def test_password_policy_initial_only_sets_password_once(bed):
     bed.secret("pw", b"first-password")
     with_password(bed, policy="InitialOnly")
     becomes(bed, "LldapUser", "alice")
@@ -165,7 +165,7 @@ def test_initial_only_sets_password_once(bed):
     assert bed.current("LldapUser", "alice") == VERIFIED
 
 
-def test_ignore_leaves_password_unchanged(bed):
+def test_password_policy_ignore_leaves_password_unchanged(bed):
     bed.secret("pw", b"first-password")
     with_password(bed, policy="Ignore")
     becomes(bed, "LldapUser", "alice")
@@ -188,7 +188,7 @@ def test_user_waits_for_schema_of_custom_attribute(bed):
     assert row.attributes["department"] == ["42"]
 
 
-def test_deleted_schema_blocks_new_values_and_keeps_existing_ones_ready(bed):
+def test_deleted_schema_blocks_new_values_but_users_with_unchanged_values_stay_ready(bed):
     bed.schema("department", deletionPolicy="Delete")
     bed.user("alice", attributes=attributes(department=["42"]))
     becomes(bed, "LldapUser", "alice")
@@ -210,7 +210,7 @@ def test_deleted_schema_blocks_new_values_and_keeps_existing_ones_ready(bed):
     assert "department" not in account(bed)
 
 
-def test_deleted_schema_keeps_user_ready_whose_profile_is_initial_only():
+def test_user_with_initial_only_profile_stays_ready_when_schema_is_deleted():
     bed = Bed()
     bed.schema("department", deletionPolicy="Delete", isEditable=True, isVisible=True)
     bed.user("alice", profilePolicy="InitialOnly", attributes=attributes(department=["42"]))
@@ -222,7 +222,7 @@ def test_deleted_schema_keeps_user_ready_whose_profile_is_initial_only():
     assert bed.ready("LldapUser", "alice") == VERIFIED
 
 
-def test_message_names_schema_that_has_the_other_target(bed):
+def test_user_message_explains_that_attribute_schema_targets_groups(bed):
     bed.schema("department", target="Group")
     becomes(bed, KIND, "group-department")
     bed.user("alice", attributes=attributes(department=["42"]))
@@ -250,13 +250,14 @@ def test_schema_deletion_waits_while_attribute_is_in_use(bed):
     assert "LldapUser team-a/alice" in bed.message(KIND, NAME)
     bed.merge("LldapUser", "alice", {"spec": {"attributes": None}})
     bed.settle()
-    bed.clock.advance(11.0)  # it is looked at every ten seconds
+    # The blocked deletion of the schema is retried every ten seconds.
+    bed.clock.advance(11.0)
     goes(bed, KIND, NAME)
     assert "department" not in attribute_names(bed)
     becomes(bed, "LldapUser", "alice")
 
 
-def test_schema_with_other_type_than_in_lldap_reports_mismatch(bed):
+def test_schema_reports_mismatch_when_attribute_type_differs_in_lldap(bed):
     make_attribute(bed, "department", "INTEGER")
     bed.schema("department")
     becomes(bed, KIND, NAME, ("False", "SchemaMismatch"))
@@ -276,7 +277,7 @@ def test_cleanup_deletes_account_unless_policy_is_retain(bed):
         assert Directory(bed).owner_attr(name) is None
 
 
-def test_user_not_found_on_deletion_is_success(bed, directory):
+def test_cleanup_succeeds_when_lldap_reports_user_not_found(bed, directory):
     bed.user("alice")
     becomes(bed, "LldapUser", "alice")
     bed.lldap.hooks.append(before("deleteUser", lambda: directory.delete_user("alice")))
@@ -288,7 +289,7 @@ def test_user_not_found_on_deletion_is_success(bed, directory):
 # --- errors ---
 
 
-def test_missing_secret_reports_secret_not_found_until_it_exists(bed):
+def test_user_reports_secret_not_found_until_password_secret_exists(bed):
     with_password(bed, policy="Manage")
     becomes(bed, "LldapUser", "alice", ("False", "SecretNotFound"))
     assert "Secret team-a/pw" in bed.message("LldapUser", "alice")
@@ -319,7 +320,7 @@ def test_permanent_error_is_retried_after_10_minutes():
 @pytest.mark.parametrize(
     "fault", [refuse, answer(Response.of_json(503, {}))], ids=["network", "503"]
 )
-def test_outage_holds_user_until_probe_of_lldap_succeeds(fault):
+def test_user_creation_waits_during_lldap_outage_and_resumes_afterwards(fault):
     bed = Bed()
     bed.settle()
     bed.lldap.hooks.append(fault)

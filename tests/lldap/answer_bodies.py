@@ -1,4 +1,4 @@
-"""Answers in the shape that our documents ask for."""
+"""Builds GraphQL response bodies with the fields that the lldap client's queries select."""
 
 from tests.lldap.recordings import exchange
 
@@ -17,7 +17,11 @@ def group_json(**changes):
 
 
 def as_selected(raw, fields):
-    """A recorded account with the fields of our documents; their texts are attributes too."""
+    """Return a recorded user or group with the given `fields` and its attributes.
+
+    A field that the recording lacks is empty, except that the first and last name are taken from
+    the attributes.
+    """
     attributes = {each["name"]: each["value"][0] for each in raw["attributes"] if each["value"]}
     names = {"firstName": "first_name", "lastName": "last_name"}
     found = {name: raw.get(name, attributes.get(names.get(name, ""), "")) for name in fields}

@@ -1,4 +1,4 @@
-"""Fixtures for tests with a raw server on loopback."""
+"""Provides a fixture that connects an `HttpTransport` to a scripted server on loopback."""
 
 from contextlib import ExitStack
 
@@ -10,7 +10,7 @@ from tests.lldap.loopback import LoopbackServer
 
 @pytest.fixture
 def connect():
-    """Makes a server that treats its connections so, and a transport to it."""
+    """Provide a function that starts a LoopbackServer and returns (transport, server)."""
     with ExitStack() as stack:
 
         def make(*handlers, path="", clock=None):

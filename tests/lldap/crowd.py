@@ -1,4 +1,4 @@
-"""Threads that do the same at the same time."""
+"""Provides a helper that calls one function from several threads at the same time."""
 
 import threading
 from concurrent.futures import ThreadPoolExecutor
@@ -7,7 +7,7 @@ from lldap import LldapError
 
 
 def together(size, call):
-    """What each of `size` threads gets that call together, its error included."""
+    """Run `call` in `size` threads at once, and return each thread's result or LldapError."""
     barrier = threading.Barrier(size)
 
     def run(_):

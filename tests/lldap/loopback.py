@@ -1,4 +1,4 @@
-"""A raw server on 127.0.0.1 that does to each connection what a test says, and calls to it."""
+"""Provides a scriptable TCP server on 127.0.0.1, and helpers that send HTTP requests to it."""
 
 import contextlib
 import re
@@ -11,11 +11,12 @@ import pytest
 from lldap import Unavailable
 
 _LENGTH = re.compile(rb"content-length: *(\d+)", re.IGNORECASE)
-_DEADLINE = 10.0  # seconds, for whatever a connection does
+# The timeout in seconds for each blocking operation of the server.
+_DEADLINE = 10.0
 
 
 class Connection:
-    """One accepted connection, in the thread of the server."""
+    """The server's side of one accepted connection. Each connection has its own thread."""
 
     def __init__(self, sock, stop):
         self.sock = sock
@@ -25,7 +26,7 @@ class Connection:
         self._read = b""
 
     def request(self):
-        """Read one whole request; b"" if the client closes before it is whole."""
+        """Read and return one HTTP request, or b"" if the client disconnects before its end."""
         while b"\r\n\r\n" not in self._read:
             piece = self.sock.recv(65536)
             if not piece:
@@ -44,12 +45,12 @@ class Connection:
         return self.requests[-1]
 
     def answer(self, body=b"{}", status="200 OK", *headers):
-        """Send a whole answer."""
+        """Send a complete HTTP response."""
         lines = [f"HTTP/1.1 {status}", f"Content-Length: {len(body)}", *headers]
         self.sock.sendall("\r\n".join(lines).encode() + b"\r\n\r\n" + body)
 
     def drip(self, data, seconds=0.05):
-        """Send byte by byte until the client has enough."""
+        """Send one byte of `data` every `seconds`. Stop early if either side shuts down."""
         with contextlib.suppress(OSError):
             for position in range(len(data)):
                 self.sock.sendall(data[position : position + 1])
@@ -63,7 +64,10 @@ class Connection:
 
 
 class LoopbackServer:
-    """Handles the first connection with the first handler and so on, then with the last."""
+    """A TCP server that passes the nth connection to the nth handler.
+
+    The last handler also serves all further connections.
+    """
 
     def __init__(self, *handlers, tls=None):
         self.connections = []
@@ -134,7 +138,7 @@ BODY = b'{"password": "S3cr3t-CANARY"}'
 
 
 def send(transport, *, timeout=5.0, body=BODY, max_bytes=1000, before_send=None):
-    """A call to a server on loopback."""
+    """Send a POST with secrets in its headers and default body, and return the response."""
     return transport.send(
         "POST",
         "/api/graphql",
@@ -147,7 +151,7 @@ def send(transport, *, timeout=5.0, body=BODY, max_bytes=1000, before_send=None)
 
 
 def failure(transport, *, timeout=5.0):
-    """The error of a call; it must hold nothing of the request."""
+    """Send a request that must fail, check that the error leaks no secret, and return the error."""
     with pytest.raises(Unavailable) as caught:
         send(transport, timeout=timeout)
     error = caught.value

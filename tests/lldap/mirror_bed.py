@@ -1,4 +1,4 @@
-"""A mirror of a lldap that shows what a test says."""
+"""Provides a stub of lldap and builders for tests of `Mirror`, the in-memory cache of lldap."""
 
 from lldap import (
     AttributeSchema,
@@ -29,7 +29,10 @@ def group(number, *members, name="", **attributes):
 
 
 class Source:
-    """A lldap that shows what a test says; `during` is done while it is read."""
+    """A stub of lldap that returns the given users and groups.
+
+    Each read calls `during` after taking its snapshot, so a test can simulate concurrent changes.
+    """
 
     def __init__(self, *things, schema=None):
         self.users = [thing for thing in things if isinstance(thing, User)]
@@ -46,7 +49,7 @@ class Source:
 
 
 def alone(group):
-    """As a mirror shows it."""
+    """Return the group without its members, which is how `Mirror` returns groups."""
     return Group(group.id, group.display_name, group.uuid, group.creation_date, group.attributes)
 
 

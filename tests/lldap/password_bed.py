@@ -1,4 +1,4 @@
-"""`Passwords` in front of the sandbox's lldap, with the client's Argon2 counted."""
+"""Connects `Passwords` to the sandbox's lldap, and counts the client's Argon2 runs."""
 
 import json
 import os
@@ -15,7 +15,10 @@ LOGIN = "/auth/simple/login"
 
 
 class PasswordBed:
-    """The operator is admin, whose password is in `file`; there is alice, without a password."""
+    """A sandbox lldap with the user alice, who has no password, and a `Passwords` client for it.
+
+    The client logs in as admin. `file` stands for the contents of the operator's password file.
+    """
 
     def __init__(self, speaks, **options):
         clock = FakeClock()
@@ -35,7 +38,7 @@ class PasswordBed:
         return simple_login(self.lldap, user, password.decode()).status == 200
 
     def calls(self, user=None):
-        """What was asked for, with the logins left out; of one user if it is named."""
+        """Return the requested paths except simple logins, optionally only those for `user`."""
         calls = [entry.call for entry in self.lldap.log if entry.call.path != LOGIN]
         return [
             call.path.removeprefix("/auth/opaque/")
@@ -47,7 +50,7 @@ class PasswordBed:
         return sum(entry.call.path == LOGIN for entry in self.lldap.log)
 
     def before_call(self, number, act):
-        """Do `act` right before call `number` (from 1) from now on is served."""
+        """Call `act` just before lldap serves the nth request from now, where n is `number`."""
         seen = 0
 
         def hook(call, forward):
@@ -60,7 +63,7 @@ class PasswordBed:
         self.lldap.hooks.append(hook)
 
     def register_in(self, version, password):
-        """As a client would that does not ask which version the server speaks."""
+        """Register alice's password with OPAQUE `version`, even if the server uses another."""
         client = next(each for each in self.clients if each.version is version)
         server = self.lldap._passwords
         registration = client.begin_registration(password, KeptKey())

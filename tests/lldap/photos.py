@@ -1,4 +1,4 @@
-"""An lldap whose users have large photos, and a record of the sizes of its answers."""
+"""Provides a sandbox lldap whose users can have large photos, and records its response sizes."""
 
 from lldap import Client, Credentials, Session
 from sandbox.lldap.transport import InProcessTransport
@@ -12,7 +12,7 @@ def photo(name):
 
 
 class RecordingTransport(InProcessTransport):
-    """`sizes` are those of the answers that were read."""
+    """A transport to a sandbox lldap that records the size of each accepted response in `sizes`."""
 
     def __init__(self, users, with_photo=slice(0), **options):
         self.lldap = new_lldap()
@@ -41,7 +41,7 @@ class RecordingTransport(InProcessTransport):
                 store.state.users.rows[name].attributes["avatar"] = [photo(name)]
 
     def requests(self):
-        """How many answers were read and how many dropped, since the last look."""
+        """Return the numbers of accepted and of discarded responses, and reset both counts."""
         found = len(self.sizes), len(self.lldap.log) - len(self.sizes)
         self.sizes.clear()
         self.lldap.log.clear()

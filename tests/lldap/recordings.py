@@ -1,4 +1,4 @@
-"""The exchanges with a real lldap on three databases."""
+"""Loads requests and responses recorded from a real lldap on SQLite, PostgreSQL and MariaDB."""
 
 import re
 from dataclasses import dataclass
@@ -18,7 +18,7 @@ _FIRST_FIELD = re.compile(r"\{\s*(?:\w+:)?(\w+)")
 
 @dataclass(frozen=True)
 class Exchange:
-    """One recorded request and its answer."""
+    """One recorded request to lldap and its response."""
 
     case: str
     path: str
@@ -35,7 +35,7 @@ class Exchange:
 
     @property
     def asked(self):
-        """What the request asked for, as `Client` would say it."""
+        """The request's operation and its user, group or attribute, for classifying errors."""
         if self.path != "/api/graphql":
             body = self.body if isinstance(self.body, dict) else {}
             return Asked(self.path, user=body.get("username"))

@@ -1,4 +1,4 @@
-"""A session in front of a lldap that answers as a test says, and remembers what it was asked."""
+"""Provides a scripted transport and canned responses for tests of `Session` and `Client`."""
 
 import threading
 from collections.abc import Mapping
@@ -53,9 +53,10 @@ def failed(*messages, status=200):
 
 
 class ScriptedTransport:
-    """Answers with `replies`, one after the other, the last one for ever; logins by themselves.
+    """A fake transport that returns `replies` in order, and then repeats the last reply.
 
-    A login number n gets the token `token-n`, unless `logins` has replies of its own.
+    Login requests use the replies in `logins` instead. If `logins` is empty, the nth login gets the
+    token `token-n`.
     """
 
     def __init__(self, *replies, logins=()):
@@ -115,7 +116,7 @@ def session_of(transport, clock=None, *, call_seconds=8.0, **options):
 
 
 def advancing(clock, seconds, answer):
-    """A reply that takes `seconds`."""
+    """Return a reply function that advances the clock by `seconds` and then returns `answer`."""
 
     def reply(_):
         clock.advance(seconds)

@@ -1,4 +1,4 @@
-"""However many photos lldap has, no answer that is read holds more than a few."""
+"""Tests that bulk reads keep each response small, however many photos lldap stores."""
 
 import pytest
 
@@ -16,7 +16,7 @@ def three_photos_a_batch(monkeypatch):
 
 @pytest.mark.parametrize("known", [0, 550])
 @pytest.mark.parametrize("with_photo", [slice(60), slice(-60, None), slice(0, None, 10)], ids=str)
-def test_a_directory_with_photos_is_read_whole_in_small_answers(known, with_photo):
+def test_read_directory_returns_all_users_with_photos_using_small_responses(known, with_photo):
     bed = RecordingTransport(600, with_photo)
     for _ in range(2):
         bed.requests()
@@ -30,7 +30,7 @@ def test_a_directory_with_photos_is_read_whole_in_small_answers(known, with_phot
     assert bed.requests() == (23, 0), "the second read knows the sizes"
 
 
-def test_a_directory_is_one_list_again_when_the_photos_are_gone():
+def test_read_directory_stops_batching_after_photos_are_removed():
     bed = RecordingTransport(20, slice(None))
     bed.client.read_directory()
     for name in bed.ids[:10]:
@@ -43,7 +43,7 @@ def test_a_directory_is_one_list_again_when_the_photos_are_gone():
     assert bed.requests() == (2, 0), "the list, and the check of users without attributes"
 
 
-def test_account_states_take_one_request_unless_there_are_photos():
+def test_account_states_uses_one_request_without_photos_and_small_responses_with_photos():
     bed = RecordingTransport(1000)
     assert bed.client.account_states([]) == {}
     states = bed.client.account_states([*bed.ids, "zed"])
@@ -53,23 +53,23 @@ def test_account_states_take_one_request_unless_there_are_photos():
     assert max(bed.sizes) < 9 * PHOTO
 
 
-def test_an_account_that_is_too_large_by_itself_is_named(monkeypatch):
+def test_size_limit_error_names_account_that_alone_exceeds_limit(monkeypatch):
     monkeypatch.setattr(documents, "DIRECTORY_MAX_BYTES", PHOTO)
-    # A document that an earlier test has cached would have the usual limit.
+    # Bypass the cache of GraphQL documents, because a cached document has the default size limit.
     monkeypatch.setattr(documents, "_directory", documents._directory.__wrapped__)
     with pytest.raises(AnswerTooLarge, match=r"account u00000 has more than .* photos"):
         RecordingTransport(1, slice(None)).client.account_states(["u00000"])
 
 
 @pytest.mark.parametrize("known", [0, 70])
-def test_with_ids_first_lldap_is_never_asked_for_all_photos_at_once(known):
+def test_read_directory_with_ids_first_never_requests_all_photos_at_once(known):
     bed, made = RecordingTransport(100, slice(None), ids_first=True), []
     bed.lldap.hooks.append(garble(lambda body: made.append(len(body)) or body))
     assert len(bed.client.read_directory(bed.ids[:known]).users) == 101
     assert max(made) < 12 * PHOTO
 
 
-def test_what_was_too_much_for_lldap_is_asked_in_small_steps():
+def test_read_directory_uses_small_batches_after_pool_timeout_or_lost_response():
     text = "Database error: `Failed to acquire connection from pool: Connection pool timed out`"
     bed = RecordingTransport(6)
     whole = bed.client.read_directory()
@@ -85,7 +85,7 @@ def test_what_was_too_much_for_lldap_is_asked_in_small_steps():
         assert (bed.client.read_directory(), bed.requests()) == (whole, (requests, 0))
 
 
-def test_a_group_gets_the_time_that_the_photos_of_its_members_may_take(monkeypatch):
+def test_group_read_timeout_is_extended_when_members_have_photos(monkeypatch):
     monkeypatch.setattr(bulk, "_SLOWEST_BYTES_A_SECOND", PHOTO)
     bed = RecordingTransport(20, slice(None))
     bed.client.read_directory()

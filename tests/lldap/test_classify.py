@@ -1,4 +1,4 @@
-"""The table of errors, against all recorded answers and the variants of the field cases."""
+"""Tests which exception each error response of lldap, its database or a proxy becomes."""
 
 import orjson
 import pytest
@@ -97,7 +97,7 @@ EXPECTED = {
     "deleteGroup built-in 1": Refused,
     "graphql after logout": Forbidden,
 }
-"""Every recorded answer that is an error; all others are none. One differs on MariaDB."""
+"""The exception expected for each recorded error response. Unlisted cases must succeed."""
 
 
 def outcome(one):
@@ -112,12 +112,13 @@ def outcome(one):
 
 
 @pytest.mark.parametrize("database", DATABASES)
-def test_all_recorded_answers_are_classified(database):
+def test_each_recorded_lldap_response_maps_to_expected_error_class(database):
     recorded = exchanges(database)
     found = {one.case: outcome(one) for one in recorded}
     expected = {one.case: EXPECTED.get(one.case) for one in recorded}
     if database == "mariadb":
-        expected["batch of adds with a failure"] = Transient  # a deadlock next to the other error
+        # MariaDB's response also reports a deadlock, which wins over the foreign key violation.
+        expected["batch of adds with a failure"] = Transient
     assert found == expected
     assert len(recorded) == 150
     assert EXPECTED.keys() <= found.keys()
@@ -131,7 +132,7 @@ ADD = Asked("createUser", user="bob")
 NO_ATTRIBUTE = "Attribute nosuch is not defined in the schema"
 
 TEXTS = [
-    # What was asked for is absent, in the words of several releases.
+    # Different lldap releases use these messages when the requested entry does not exist.
     (BOB, "Entity not found: `bob`", NotFound),
     (Asked("user", user="BOB"), "Entity not found: `bob`", NotFound),
     (BOB, 'Entity not found: "bob"', NotFound),
@@ -140,7 +141,7 @@ TEXTS = [
     (GROUP_7, "Entity not found: `7`", NotFound),
     (Asked("deleteGroup", group=7), "Entity not found: `No such group: '7'`", NotFound),
     (Asked("deleteGroupAttribute", attribute="NoSuch"), NO_ATTRIBUTE, NotFound),
-    # Other words, or another thing: to be tried again, and never absent.
+    # An unknown wording, or a message about a different entry, must never become NotFound.
     (BOB, "Entity not found: `alice`", Unclassified),
     (BOB, "user bob not found", Unclassified),
     (BOB, "Entität nicht gefunden: `bob`", Unclassified),
@@ -154,7 +155,7 @@ TEXTS = [
     (EDGE, "Entity not found: `No such membership: 'al' -> 7`", Unclassified),
     (Asked("updateUser", user="nosuch"), NO_ATTRIBUTE, UnknownAttribute),
     (Asked("deleteUserAttribute", attribute="other"), NO_ATTRIBUTE, UnknownAttribute),
-    # The databases. What people wrote into a value does not decide.
+    # These are database errors. User input quoted in a message must not affect the error class.
     (ADD, f"{DATABASE}(code: 5) database is locked`", Transient),
     (ADD, f"{DATABASE}(code: 517) database is locked`", Transient),
     (ADD, f"{DATABASE}deadlock detected`", Transient),
@@ -168,11 +169,11 @@ TEXTS = [
     (ADD, f"{DATABASE}1406 (22001): Data too long for column 'email' at row 1`", Rejected),
     (ADD, f"{DATABASE}(code: 8) attempt to write a readonly database`", Unclassified),
     (ADD, f"{DATABASE}1062 (23000): Duplicate entry 'database is locked'`", UniqueViolation),
-    # Guards of lldap.
+    # These errors come from lldap's own permission checks.
     (BOB, "Permission denied: Attribute uuid is read-only", Refused),
     (BOB, "Permission denied: Attribute mail cannot be deleted", Refused),
     (BOB, "Permission denied: Attribute x is not editable by regular users", Forbidden),
-    # Another schema, and an argument that is none of its type.
+    # The server has a different GraphQL schema, or (last case) an argument does not fit its type.
     (BOB, 'Unknown field "attributes" on type "User"', Unsupported),
     (BOB, 'Unknown argument "user" on field "createUser" of type "Mutation"', Unsupported),
     (BOB, 'Unknown type "CreateGroupInput"', Unsupported),
@@ -195,14 +196,14 @@ TEXTS = [
 
 
 @pytest.mark.parametrize(("asked", "text", "kind"), TEXTS)
-def test_a_text_of_lldap_is_classified_by_what_it_says_of_what_was_asked(asked, text, kind):
+def test_graphql_error_class_depends_on_message_and_requested_entry(asked, text, kind):
     for status in (200, 400):
         error = graphql_error(asked, status, [text])
         assert type(error) is kind
         assert error.server_text == text
 
 
-def test_of_several_errors_the_least_final_counts():
+def test_retryable_error_wins_when_response_has_several_graphql_errors():
     deadlock = f"{DATABASE}1213 (40001): Deadlock found`"
     missing = f"{DATABASE}(code: 787) FOREIGN KEY constraint failed`"
     assert type(graphql_error(EDGE, 200, [missing, deadlock])) is Transient
@@ -223,20 +224,20 @@ STATUSES = [
 
 
 @pytest.mark.parametrize(("status", "kind"), STATUSES)
-def test_an_http_status_says_nothing_about_data(status, kind):
+def test_html_error_page_is_unavailable_even_if_body_says_not_found(status, kind):
     error = http_error(BOB, Answer(status, "text/html", b"<html>Entity not found: `bob`</html>"))
     assert type(error) is kind
     assert isinstance(error, Unavailable)
     assert error.server_text == ""
 
 
-def test_a_request_that_is_too_large_for_a_proxy_is_rejected_with_what_to_do():
+def test_http_413_is_rejected_error_that_names_proxy_body_size_setting():
     error = http_error(BOB, Answer(413, "text/html", b"<h1>413 Request Entity Too Large</h1>"))
     assert type(error) is Rejected
     assert "client_max_body_size" in str(error)
 
 
-def test_a_lock_error_on_the_paths_of_auth_is_transient():
+def test_database_lock_error_from_auth_endpoint_is_transient():
     body = f"`{DATABASE}(code: 5) database is locked``".encode()
     error = http_error(Asked("/auth/opaque/register/finish"), Answer(500, "", body))
     assert type(error) is Transient
@@ -251,26 +252,26 @@ def test_a_lock_error_on_the_paths_of_auth_is_transient():
         (b"no JSON", None),
     ],
 )
-def test_409_is_a_conflict_with_the_servers_code(body, code):
+def test_http_409_is_conflict_with_error_code_from_body(body, code):
     error = http_error(Asked("/auth/opaque/login/start"), Answer(409, "application/json", body))
     assert isinstance(error, Conflict)
     assert error.error_code == code
 
 
-def test_nothing_of_a_body_that_is_no_graphql_is_kept():
+def test_http_error_does_not_contain_response_body():
     asked = Asked("/auth/opaque/register/start", user="bob")
     for status in (400, 401, 404, 500):
         error = http_error(asked, Answer(status, "text/plain", b"S3cr3t-CANARY"))
         assert "CANARY" not in f"{error}{error!r}{error.server_text}{error.args}"
 
 
-def test_the_servers_text_is_cut_and_not_in_the_message():
+def test_server_error_text_is_truncated_and_left_out_of_repr():
     error = graphql_error(BOB, 200, ["x" * 1000])
     assert error.server_text == "x" * 200
     assert "xxx" not in repr(error)
 
 
-def test_a_refused_login_is_not_a_missing_permission():
+def test_http_401_is_login_refused_on_login_and_forbidden_elsewhere():
     assert (
         type(http_error(Asked(LOGIN), Answer(401, "", b"`Authentication error`"))) is LoginRefused
     )

@@ -1,4 +1,4 @@
-"""What lldap's databases make of a list or an id is never taken for the truth."""
+"""Tests that the client detects lists with dropped attributes and lookups of the wrong user."""
 
 import orjson
 import pytest
@@ -19,7 +19,11 @@ def strip(entries):
 
 
 def creating_users(lldap, ids):
-    """Each request for users races with the creation of the next of `ids`, as in lldap's source."""
+    """Return a hook that creates the next user of `ids` during each request that lists users.
+
+    The hook simulates a race in lldap. In each list that would include the new user, the users
+    that sort after the new user lose their stored attributes.
+    """
     ids = list(ids)
 
     def hook(call, forward):
@@ -52,7 +56,7 @@ def with_rooms(users, **options):
 @pytest.mark.parametrize("ids_first", [False, True])
 @pytest.mark.parametrize("known", ["nobody", "those that exist", "the new ones too"])
 @pytest.mark.parametrize("users", [9, 129])
-def test_users_that_are_created_meanwhile_cost_nobody_an_attribute(
+def test_read_directory_loses_no_attribute_when_users_are_created_concurrently(
     users, known, ids_first, monkeypatch
 ):
     monkeypatch.setattr(bulk, "PAGED_READ", 5)
@@ -64,13 +68,13 @@ def test_users_that_are_created_meanwhile_cost_nobody_an_attribute(
     assert sorted(user.id for user in found if "room" in user.attributes) == bed.ids[::2]
 
 
-def test_a_list_whose_last_user_has_an_attribute_is_one_request():
+def test_read_directory_needs_one_request_when_last_user_has_stored_attribute():
     bed = with_rooms(9)
     bed.client.read_directory()
     assert bed.requests() == (1, 0)
 
 
-def test_a_column_of_a_later_lldap_proves_nothing():
+def test_dropped_attributes_are_detected_when_lldap_has_unknown_built_in_attribute():
     bed = with_rooms(9)
     column = {"name": "login_enabled", "value": ["1"]}
 
@@ -88,7 +92,11 @@ def test_a_column_of_a_later_lldap_proves_nothing():
 
 
 def committed_late(group_ids):
-    """Each list of groups misses the next of `group_ids`, and so the attributes of later groups."""
+    """Return a hook that simulates groups whose creation commits while lldap lists the groups.
+
+    Each list omits the groups that remain in `group_ids`, and then the first of them commits.
+    Groups with a higher id than that group lose their stored attributes in the list.
+    """
     group_ids = list(group_ids)
 
     def damage(body):
@@ -111,21 +119,21 @@ def with_groups(count):
 
 
 @pytest.mark.parametrize("late", [[4], [4, 5], [5, 4]])
-def test_a_group_that_commits_late_costs_no_group_an_attribute(late):
+def test_read_directory_loses_no_attribute_when_groups_are_created_concurrently(late):
     bed = with_groups(4)
     bed.lldap.hooks.append(committed_late(late))
     groups = bed.client.read_directory().groups
     assert [each.id for each in groups if "room" in each.attributes] == [4, 5, 6, 7]
 
 
-def test_lists_of_groups_that_never_agree_are_no_answer():
+def test_read_directory_fails_when_group_list_changes_on_every_retry():
     bed = with_groups(9)
     bed.lldap.hooks.append(committed_late(range(4, 12)))
     with pytest.raises(BadAnswer, match="the groups changed"):
         bed.client.read_directory()
 
 
-def test_a_group_without_attributes_behind_a_deleted_one_is_confirmed_by_one_request():
+def test_group_without_attributes_after_gap_in_ids_costs_one_extra_request():
     bed = with_groups(1)
     bed.client.create_group_with_details("plain")
     bed.client.delete_group(4)
@@ -134,7 +142,7 @@ def test_a_group_without_attributes_behind_a_deleted_one_is_confirmed_by_one_req
     assert bed.requests() == (2, 0)
 
 
-def test_an_attribute_in_use_is_not_deleted_while_users_are_created():
+def test_attribute_in_use_is_not_deleted_while_users_are_created_concurrently():
     bed = Bed()
     bed.schema("room", deletionPolicy="Delete")
     bed.user("yves")
@@ -151,7 +159,7 @@ def test_an_attribute_in_use_is_not_deleted_while_users_are_created():
 @pytest.mark.parametrize(
     ("answered", "error"), [("josé", NotFound), ("jose ", NotFound), ("bob", BadAnswer)]
 )
-def test_an_answer_with_another_user_is_never_that_user(answered, error):
+def test_user_lookup_raises_when_lldap_returns_different_user_id(answered, error):
     bed = RecordingTransport(0)
     bed.client.create_user("jose", "jose@example.org")
     another = garble(lambda body: body.replace(b'"jose"', orjson.dumps(answered)))

@@ -1,4 +1,4 @@
-"""The mirror: lookups and our own changes."""
+"""Tests lookups, updates and refreshes of `Mirror`, the in-memory cache of lldap."""
 
 import pytest
 
@@ -20,7 +20,7 @@ from tests.support.clock import FakeClock
 # Lookups
 
 
-def test_what_was_read_is_found_in_any_letter_case():
+def test_user_group_and_attribute_lookups_are_case_insensitive():
     bob = user("bob")
     devs = group(7, "bob", "al", name="Devs Ä")
     mirror = mirror_of(Source(bob, devs))
@@ -37,7 +37,7 @@ def test_what_was_read_is_found_in_any_letter_case():
     assert mirror.groups() == (alone(ADMINS), alone(devs))
 
 
-def test_the_index_finds_accounts_and_groups_by_its_value():
+def test_index_finds_users_and_groups_by_current_attribute_value():
     bob, al = user("bob", mark="m"), user("al", mark="m")
     devs = group(7, mark="g")
     mirror = mirror_of(Source(bob, al, user("eve"), devs))
@@ -53,7 +53,7 @@ def test_the_index_finds_accounts_and_groups_by_its_value():
     assert mirror.groups_by_index("g") == ()
 
 
-def test_age_generation_and_server_belong_to_the_read_that_is_shown():
+def test_refresh_sets_age_generation_and_server_uuid():
     clock = FakeClock()
     mirror = Mirror("admin", mark, clock=clock)
     assert (mirror.generation, mirror.age, mirror.server_uuid) == (0, None, None)
@@ -64,7 +64,7 @@ def test_age_generation_and_server_belong_to_the_read_that_is_shown():
     assert (mirror.generation, mirror.age, mirror.server_uuid) == (1, 5.0, "server-uuid")
 
 
-def test_after_a_slow_read_a_refresh_names_the_users_that_are_probably_there():
+def test_refresh_passes_known_user_ids_to_read_directory_after_slow_read():
     clock = FakeClock()
     source = Source(user("bob"))
     mirror = mirror_of(source, clock)
@@ -82,7 +82,7 @@ def test_after_a_slow_read_a_refresh_names_the_users_that_are_probably_there():
     assert source.known == [[], [], ["bob", "al"], ["bob"]]
 
 
-def test_long_values_are_kept_as_digests_only():
+def test_long_attribute_values_are_cached_as_digests():
     photo = "A" * 4000
     mirror = mirror_of(Source())
     mirror.put_user(user("bob", avatar=photo))
@@ -92,17 +92,17 @@ def test_long_values_are_kept_as_digests_only():
         assert isinstance(value, Digest)
 
 
-# Our own changes
+# Updates after the operator's own writes
 
 
-def test_a_name_that_another_group_has_by_now_stays_the_others():
+def test_renaming_group_keeps_name_lookup_of_group_that_took_its_old_name():
     mirror = mirror_of(Source(group(7, name="devs"), group(8)))
     mirror.put_group(group(8, name="Devs"))
     mirror.put_group(group(7, name="ops"))
     assert mirror.group_by_name("devs") == alone(group(8, name="Devs"))
 
 
-def test_attributes_are_put_by_their_key_and_dropped_with_all_values():
+def test_drop_attribute_removes_schema_and_values_ignoring_case():
     mirror = mirror_of(Source(user("bob", phone="1", mark="m"), group(7, phone="2")))
     mirror.put_attribute(Target.USER, AttributeSchema("Phone", AttributeType.STRING))
     assert mirror.attribute(Target.USER, "phone") == PHONE
@@ -115,14 +115,14 @@ def test_attributes_are_put_by_their_key_and_dropped_with_all_values():
     assert mirror.group(7) == alone(group(7))
 
 
-def test_who_has_a_value_of_an_attribute_is_told():
+def test_holders_lists_users_or_groups_with_value_for_attribute():
     mirror = mirror_of(Source(user("bob", phone="1"), user("al"), group(7, phone="2")))
     assert mirror.holders(Target.USER, "Phone") == ["bob"]
     assert mirror.holders(Target.GROUP, "phone") == ["group-7"]
     assert mirror.holders(Target.USER, "nosuch") == []
 
 
-# Reads that do not count
+# Refreshes that fail
 
 
 @pytest.mark.parametrize(
@@ -134,7 +134,7 @@ def test_who_has_a_value_of_an_attribute_is_told():
         [GroupWithMembers(1, "renamed", "", "", {}, frozenset({"admin"}))],
     ],
 )
-def test_a_read_that_does_not_show_us_as_admin_is_thrown_away_whole(groups):
+def test_refresh_raises_and_keeps_cache_when_operator_is_not_in_lldap_admin(groups):
     source = Source(user("bob"))
     source.groups = [GroupWithMembers(9, "LLDAP_Admin", "", "", {}, frozenset({"admin"}))]
     mirror = mirror_of(source)
@@ -145,7 +145,7 @@ def test_a_read_that_does_not_show_us_as_admin_is_thrown_away_whole(groups):
     assert mirror.generation == 1
 
 
-def test_a_read_that_fails_changes_nothing_and_leaves_nothing_behind():
+def test_failed_refresh_keeps_generation_and_stops_tracking_changes():
     source = Source(user("bob"))
     mirror = mirror_of(source)
 
@@ -162,7 +162,7 @@ def test_a_read_that_fails_changes_nothing_and_leaves_nothing_behind():
 # Changes while lldap is read
 
 
-def test_what_is_changed_while_lldap_is_read_is_kept_and_named():
+def test_refresh_keeps_and_reports_cache_updates_made_during_read():
     source = Source(user("al"), user("bob", mark="old"), group(7, "al"), group(8))
     mirror = mirror_of(source)
 

@@ -1,7 +1,7 @@
-"""Any interleaving of changes, our own and others', with reads of lldap.
+"""Tests `Mirror`, the cache of lldap, with random changes to lldap before and during refreshes.
 
-Two promises: once nothing changes, a refresh makes the mirror equal to lldap; and a target that
-we changed after a read began is never shown as it was before.
+A refresh without concurrent changes must make the cache equal to lldap. A refresh must never undo
+a change that the operator made after that refresh began.
 """
 
 from dataclasses import dataclass, replace
@@ -31,7 +31,7 @@ ADMINS = GroupWithMembers(1, "lldap_admin", "server", "", {}, frozenset({"admin"
 
 
 class Lldap:
-    """The truth: users, groups with members, and one attribute that users may have."""
+    """A model of lldap's data: users, groups with members, and one optional user attribute."""
 
     def __init__(self):
         self.users = {}
@@ -75,7 +75,7 @@ class Lldap:
 
 @dataclass(frozen=True)
 class Step:
-    """One change; `own` ones are confirmed to the mirror."""
+    """One change to lldap. If `own` is true, the operator made it and also updates its cache."""
 
     kind: str
     name: str
@@ -105,7 +105,10 @@ scripts = st.lists(steps, max_size=4)
 
 
 class Interleavings(RuleBasedStateMachine):
-    """The mirror, the truth, and what we changed last since the read under way began."""
+    """A state machine that changes the model of lldap and compares the `Mirror` with it.
+
+    The `own_*` fields hold the operator's latest changes since the current refresh began.
+    """
 
     def __init__(self):
         super().__init__()
@@ -118,7 +121,7 @@ class Interleavings(RuleBasedStateMachine):
 
     @initialize()
     def first_read(self):
-        """Everything is there, so that every change is one."""
+        """Create all users, groups and memberships, so that even a first removal has an effect."""
         for name in USERS:
             self.lldap.set_user(name)
         for number in GROUPS:
@@ -127,7 +130,8 @@ class Interleavings(RuleBasedStateMachine):
                 self.lldap.set_edge(name, number, there=True)
         self.mirror.refresh(self)
 
-    # What Mirror.refresh calls: lldap does not read its lists at one moment.
+    # `Mirror.refresh` calls `read_directory`. lldap does not read users and groups atomically, so
+    # changes run before, between and after the two lists.
 
     def read_directory(self, known=()):
         script, self.script = self.script, ([], [], [])
@@ -214,7 +218,7 @@ class Interleavings(RuleBasedStateMachine):
     # Reads
 
     def begin_read(self):
-        """From here on our changes count; what was changed before may be shown newer."""
+        """Forget the operator's earlier changes, which the next refresh may rightly overwrite."""
         self.own_users, self.own_groups, self.own_edges = {}, {}, {}
 
     @rule(before=scripts, between=scripts, after=scripts)
@@ -245,7 +249,7 @@ class Interleavings(RuleBasedStateMachine):
             assert mirror.has_members(number) == bool(group.members)
         assert mirror.schema() == lldap.schema()
 
-    # What the indexes say is what the users and groups say
+    # The cache's indexes must agree with its users and groups after every step.
 
     @invariant()
     def indexes_and_accounts_agree(self):

@@ -1,4 +1,4 @@
-"""What a large directory costs."""
+"""Tests how much memory `Mirror`, the cache of lldap, needs for a large directory."""
 
 import tracemalloc
 
@@ -48,7 +48,7 @@ def account(number):
 
 
 @pytest.mark.slow
-def test_a_mirrored_user_takes_at_most_two_and_a_half_kilobytes():
+def test_cached_user_takes_less_than_2500_bytes_of_memory():
     whole = recorded_directory("sqlite")
     whole["rest"] = [account(number) for number in range(USERS)]
     whole["groups"] = [group_json(id=2 + number) for number in range(100)]

@@ -1,4 +1,4 @@
-"""Names as lldap compares them."""
+"""Tests that the client lowercases names as lldap does, and knows lldap's built-in names."""
 
 import pytest
 
@@ -16,30 +16,31 @@ from tests.lldap.recordings import DATABASES, exchange
 
 
 @pytest.mark.parametrize("key", [user_key, attribute_key])
-def test_user_ids_and_attribute_names_lose_the_case_of_ascii_letters_only(key):
+def test_user_key_and_attribute_key_lowercase_only_ascii_letters(key):
     assert callable(key)
     assert key("Alice.Smith-_1Z") == "alice.smith-_1z"
     for other in ("Ä", "İ", "ß", "\N{KELVIN SIGN}", "Σ"):
         assert key(other) == other
 
 
-def test_group_names_lose_the_case_of_all_letters():
+def test_group_key_lowercases_non_ascii_letters():
     assert group_key("Ärzte ENGINEERING") == "ärzte engineering"
     assert group_key("\N{KELVIN SIGN}") == "k"
-    assert group_key("ß") == "ß"  # lower case, not case folding
+    # lldap lowercases names. Case folding would turn "ß" into "ss".
+    assert group_key("ß") == "ß"
 
 
-def test_letters_with_a_rule_of_their_own_are_lowered_as_rust_does():
-    # Each pair was made with Rust's str::to_lowercase.
+def test_group_key_lowercases_special_unicode_letters_like_rust():
+    # The expected values come from Rust's str::to_lowercase, which lldap uses.
     assert group_key("ΟΔΥΣΣΕΥΣ") == "οδυσσευς"
     assert group_key("ΑΣ.") == "ας."
-    assert group_key("ΟΔ.ΣΟ") == "οδ.σο"  # noqa: RUF001  (Greek is what this is about)
+    assert group_key("ΟΔ.ΣΟ") == "οδ.σο"  # noqa: RUF001  (the Greek letters are intended)
     assert group_key("İSTANBUL") == "i\N{COMBINING DOT ABOVE}stanbul"
     assert group_key("Ǆ ǅ") == "ǆ ǆ"
 
 
 @pytest.mark.parametrize("database", DATABASES)
-def test_the_built_in_attributes_are_those_of_a_real_server(database):
+def test_built_in_attribute_names_match_recorded_lldap_schema(database):
     schema = exchange("schema", database).answered["data"]["schema"]
     for target, part in ((Target.USER, "userSchema"), (Target.GROUP, "groupSchema")):
         attributes = schema[part]["attributes"]
@@ -50,6 +51,6 @@ def test_the_built_in_attributes_are_those_of_a_real_server(database):
 
 
 @pytest.mark.parametrize("database", DATABASES)
-def test_the_built_in_groups_are_those_of_a_real_server(database):
+def test_built_in_group_names_match_recorded_lldap_response(database):
     groups = exchange("built-in groups", database).answered["data"]["groups"]
     assert {group["displayName"] for group in groups} == BUILT_IN_GROUPS

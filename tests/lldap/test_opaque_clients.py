@@ -1,4 +1,4 @@
-"""What holds for the clients of both versions, against servers of both."""
+"""Tests how the OPAQUE 0.7 and 4.0 clients handle bad responses and keep passwords secret."""
 
 import functools
 import os
@@ -39,14 +39,16 @@ BAD_ELEMENTS = {
 
 @each_version
 @pytest.mark.parametrize("bad", BAD_ELEMENTS.values(), ids=BAD_ELEMENTS.keys())
-def test_an_answer_with_a_bad_element_is_an_invalid_message(version, bad):
+def test_response_with_invalid_curve_point_raises_invalid_message(version, bad):
     server, client = server_of(version), CLIENTS[version]
     registration = client.begin_registration(b"password", KeptKey())
     proof = client.begin_proof(b"password", KeptKey())
     answer = server.registration_start("alice", registration.request)
     credential = server.login_start("alice", proof.request, None).response
 
-    own = registration.request  # sent back, the password alone would decide
+    # The client must also reject its own point if the server echoes it. Otherwise the derived key
+    # would depend on the password alone, and not on the server's secret.
+    own = registration.request
     for broken in (bad + answer[32:], answer[:32] + bad, own + answer[32:]):
         with pytest.raises(InvalidMessage, match="element"):
             registration.finish(broken)
@@ -61,7 +63,7 @@ def test_an_answer_with_a_bad_element_is_an_invalid_message(version, bad):
 
 
 def mutations(length):
-    """Arbitrary messages, and right ones with a piece replaced or cut off."""
+    """Return a strategy for functions that overwrite, truncate or replace a valid message."""
 
     def replace(start, piece):
         return lambda message: (message[:start] + piece + message[start + len(piece) :])[:length]
@@ -84,9 +86,7 @@ def mutations(length):
 @each_version
 @settings(max_examples=100)
 @given(mutate=mutations(64))
-def test_no_registration_response_makes_anything_but_an_upload_or_an_invalid_message(
-    version, mutate
-):
+def test_mutated_registration_response_yields_upload_or_raises_invalid_message(version, mutate):
     registration = CLIENTS[version].begin_registration(CANARY, KeptKey())
     response = server_of(version).registration_start("alice", registration.request)
     try:
@@ -107,12 +107,12 @@ def server_with_canary(version):
 @each_version
 @settings(max_examples=100)
 @given(mutate=mutations(320))
-def test_no_altered_credential_response_proves_the_password(version, mutate):
+def test_password_verification_fails_when_credential_response_is_altered(version, mutate):
     server, record = server_with_canary(version)
     proof = CLIENTS[version].begin_proof(CANARY, KeptKey())
     response = server.login_start("alice", proof.request, record).response
     altered = mutate(response)
-    # a proof in 0.7 ends before the key exchange, which has the last 128 bytes
+    # OPAQUE 0.7 verifies the password without the key exchange, so it ignores the last 128 bytes.
     decisive = 192 if version is Version.V0_7 else 320
     try:
         assert proof.check(altered) == (altered[:decisive] == response[:decisive])
@@ -126,7 +126,7 @@ def assert_canary_is_not_in(text):
 
 
 @each_version
-def test_a_password_is_in_no_repr(version):
+def test_repr_of_opaque_objects_does_not_contain_password(version):
     client, kept = CLIENTS[version], KeptKey()
     registration = client.begin_registration(CANARY, kept)
     server = server_of(version)
@@ -139,7 +139,7 @@ def test_a_password_is_in_no_repr(version):
         assert_canary_is_not_in(repr(thing) + str(thing))
 
 
-def test_what_the_library_refuses_is_an_invalid_message(monkeypatch):
+def test_opaque_ke_library_error_is_raised_as_invalid_message(monkeypatch):
     registration = CLIENTS[Version.V4_0].begin_registration(b"password", KeptKey())
     answer = server_of(Version.V4_0).registration_start("alice", registration.request)
     monkeypatch.setattr(registration, "_state", b"not a state")

@@ -1,4 +1,4 @@
-"""The client of version 0.7."""
+"""Tests the OPAQUE 0.7 client against vectors from the Rust crate, and its use of Argon2."""
 
 import os
 import subprocess
@@ -18,7 +18,7 @@ each_vector = pytest.mark.parametrize("vector", load_vectors(), ids=lambda vecto
 
 
 @each_vector
-def test_registration_is_that_of_the_real_crate(vector):
+def test_registration_messages_match_vectors_from_rust_crate(vector):
     recorded = vector.registration
     drawn = RecordedRandomness(recorded["blind_random_bytes"], recorded["envelope_nonce"])
     client = ClientV07(random=drawn, stretch=ARGON2)
@@ -31,7 +31,7 @@ def test_registration_is_that_of_the_real_crate(vector):
 
 
 @each_vector
-def test_proof_request_is_that_of_the_real_crate_and_proves_the_password(vector):
+def test_login_request_matches_rust_crate_vector_and_password_verifies(vector):
     drawn = RecordedRandomness(vector.login["client_random_bytes"])
     client = ClientV07(random=drawn, stretch=ARGON2)
 
@@ -42,7 +42,7 @@ def test_proof_request_is_that_of_the_real_crate_and_proves_the_password(vector)
     assert drawn.left == b""
 
 
-def test_a_kept_key_never_serves_another_password():
+def test_cached_argon2_key_is_not_reused_for_different_password():
     vector, *_ = load_vectors()
     stretch = CountedStretching(ARGON2)
     client, kept = ClientV07(random=os.urandom, stretch=stretch), KeptKey()
@@ -55,7 +55,7 @@ def test_a_kept_key_never_serves_another_password():
     assert stretch.runs == 2
 
 
-def test_no_more_run_at_a_time_than_there_are_permits(monkeypatch):
+def test_concurrent_argon2_runs_are_limited_to_number_of_permits(monkeypatch):
     running, two_run = threading.Semaphore(2), threading.Barrier(2)
 
     def derive(message):
@@ -74,7 +74,7 @@ def test_no_more_run_at_a_time_than_there_are_permits(monkeypatch):
 
 
 @pytest.mark.slow
-def test_a_start_leaves_no_copy_of_the_library_behind(tmp_path):
+def test_loading_ristretto255_library_leaves_no_temporary_file(tmp_path):
     code = (
         "import os; from lldap.opaque import ristretto255; ristretto255.load();"
         "print(os.listdir(os.environ['TMPDIR']))"

@@ -1,4 +1,4 @@
-"""Queries and mutations: what is sent, and what is made of the answers."""
+"""Tests the queries and mutations that `Client` sends, and how it parses the responses."""
 
 import gzip
 
@@ -37,7 +37,7 @@ def client_of(answer):
 
 
 @pytest.mark.parametrize("database", DATABASES)
-def test_a_recorded_directory_is_read_whole(database):
+def test_read_directory_parses_users_groups_and_schema_from_recorded_response(database):
     whole = recorded_directory(database)
     client, transport = client_of({**whole, "page0": whole["rest"]})
     directory = client.read_directory()
@@ -56,7 +56,7 @@ def test_a_recorded_directory_is_read_whole(database):
     assert len(transport.calls) == 2, "admin has no stored attribute, so it is asked for again"
 
 
-def test_long_values_are_read_as_digests_in_bulk_and_whole_by_themselves():
+def test_long_values_are_digests_in_bulk_read_and_complete_in_single_user_read():
     photo = "/9j/" + "A" * 4000
     user = {**user_json(attributes=[{"name": "avatar", "value": [photo]}]), "groups": []}
     client, _ = client_of({**recorded_directory("sqlite"), "rest": [user]})
@@ -67,7 +67,7 @@ def test_long_values_are_read_as_digests_in_bulk_and_whole_by_themselves():
     assert alone.user("bob").attributes["avatar"] == (photo,)
 
 
-def test_a_built_in_attribute_counts_before_one_that_people_added_with_its_name():
+def test_built_in_attribute_wins_over_custom_attribute_with_same_name():
     whole = recorded_directory("sqlite")
     attributes = whole["schema"]["userSchema"]["attributes"]
     built_in = next(each for each in attributes if each["name"] == "mail")
@@ -79,7 +79,7 @@ def test_a_built_in_attribute_counts_before_one_that_people_added_with_its_name(
         assert attribute.attribute_type is AttributeType.STRING
 
 
-# In pages
+# Paged reads
 
 
 def embedded_client():
@@ -108,7 +108,7 @@ def content(directory):
 
 
 @pytest.mark.slow
-def test_a_read_in_pages_shows_what_a_whole_one_shows(monkeypatch):
+def test_paged_read_returns_same_directory_as_unpaged_read(monkeypatch):
     client = embedded()
     whole = client.read_directory()
     ids = [user.id for user in whole.users]
@@ -139,7 +139,7 @@ def test_users_in_many_groups_are_read_in_smaller_pages(monkeypatch):
 
 
 def requests_for(known):
-    """What is asked for when these are known and none is there."""
+    """Return the (query, variables) pairs sent to read an empty lldap with these known user ids."""
     lists = {f"page{number}": [] for number in range(len(known) // 100)}
     schema = {key: {"attributes": []} for key in ("userSchema", "groupSchema")}
     answer = {"groups": [], "schema": schema, "rest": [], **lists}
@@ -148,18 +148,19 @@ def requests_for(known):
     return [(call.json["query"], call.json["variables"]) for call in transport.calls]
 
 
-def test_many_known_ids_make_pages_of_them_and_a_list_of_the_rest():
+def test_read_directory_requests_known_ids_in_pages_and_other_users_in_one_list():
     known = [f"user-{number:05}" for number in range(PAGED_READ)]
     ((query, variables),) = requests_for(known)
     pages = [variables[f"page{number}"] for number in range(len(variables) - 1)]
     assert [each["eq"]["value"] for page in pages for each in page["any"]] == known
-    assert max(len(page["any"]) for page in pages) <= 100  # SQLite nests at most 1,000 deep
+    # Pages must stay small, because SQLite limits the depth of an expression to 1,000.
+    assert max(len(page["any"]) for page in pages) <= 100
     assert variables["rest"] == {"not": {"any": pages}}
     assert query.count("users(") == len(pages) + 1
 
 
-def test_more_lists_than_lldap_has_connections_for_come_one_part_after_the_other():
-    """A long list keeps lldap from everything else: no other list is to wait for it."""
+def test_read_directory_splits_very_many_known_ids_into_several_requests():
+    """The list of remaining users gets its own request, because a long list blocks lldap."""
     requests = requests_for([f"user-{number:05}" for number in range(NAMED_IDS)])
     assert [len(variables) for _, variables in requests] == [100, 100, 100, 1, 0]
     assert list(requests[-2][1]) == ["rest"]
@@ -169,7 +170,7 @@ def test_more_lists_than_lldap_has_connections_for_come_one_part_after_the_other
         assert len(gzip.compress(body, compresslevel=1)) < 2**19, "proxies take a mebibyte"
 
 
-# By something else than its id
+# Lookups of single users and groups
 
 
 @pytest.fixture
@@ -182,18 +183,18 @@ def client():
     return client
 
 
-def test_a_user_is_found_by_its_email_in_any_letter_case(client):
+def test_find_user_by_email_is_case_insensitive(client):
     assert client.find_user_by_email("bOB@B.C") == "bob"
     assert client.find_user_by_email("nobody@b.c") is None
 
 
-def test_a_group_is_found_by_its_name_in_any_letter_case(client):
+def test_find_group_by_name_is_case_insensitive(client):
     found = client.find_group_by_name("dEVS ä")
     assert client.group(found).members == {"bob"}
     assert client.find_group_by_name("nosuch") is None
 
 
-def test_a_user_is_read_with_its_groups(client):
+def test_user_with_groups_returns_user_and_group_names(client):
     user, groups = client.user_with_groups("BOB")
     assert user == client.user("bob")
     assert groups == client.user_groups("bob")
@@ -202,11 +203,11 @@ def test_a_user_is_read_with_its_groups(client):
         client.user_with_groups("nobody")
 
 
-# What was recorded
+# Responses recorded from a real lldap
 
 
 @pytest.mark.parametrize("database", DATABASES)
-def test_a_recorded_new_user_is_read_whole(database):
+def test_create_user_parses_all_fields_of_recorded_response(database):
     raw = exchange("createUser ok", database).answered["data"]["createUser"]
     client, transport = client_of({"createUser": as_selected(raw, USER_FIELDS)})
     user = client.create_user("alice", "alice@example.com")
@@ -222,7 +223,7 @@ def test_a_recorded_new_user_is_read_whole(database):
 
 
 @pytest.mark.parametrize("database", DATABASES)
-def test_a_recorded_user_with_lists_is_read_whole(database):
+def test_user_lookup_parses_empty_list_and_integer_from_recorded_response(database):
     raw = exchange("alice after 2", database).answered["data"]["user"]
     selected = as_selected({**raw, "uuid": "u", "creationDate": "d"}, USER_FIELDS)
     client, _ = client_of({"user": {**selected, "groups": []}})
@@ -233,7 +234,7 @@ def test_a_recorded_user_with_lists_is_read_whole(database):
 
 
 @pytest.mark.parametrize("database", DATABASES)
-def test_a_recorded_new_group_is_read_whole(database):
+def test_create_group_parses_name_and_attributes_of_recorded_response(database):
     raw = exchange("createGroupWithDetails attributes", database).answered["data"]
     selected = as_selected(raw["createGroupWithDetails"], GROUP_FIELDS)
     client, _ = client_of({"createGroupWithDetails": selected})
@@ -244,10 +245,10 @@ def test_a_recorded_new_group_is_read_whole(database):
     assert group.attributes["group_id"] == (str(group.id),)
 
 
-# What is sent
+# Request encoding, mutation results and older lldap versions
 
 
-def test_a_per_cent_sign_in_a_user_id_reaches_lldap_as_one():
+def test_user_lookup_escapes_percent_sign_in_user_id():
     client, transport = client_of({"user": {**user_json(id="a%20b"), "groups": []}})
     assert client.user("a%20b").id == "a%20b"
     assert transport.calls[0].json["variables"] == {"userId": "a%2520b"}
@@ -267,7 +268,7 @@ CHANGES = {
 
 
 @pytest.mark.parametrize("field", CHANGES)
-def test_a_change_is_confirmed_by_true_and_nothing_else(field):
+def test_mutation_raises_when_response_is_not_ok_true(field):
     for answer in ({"ok": 1}, {"ok": False}, {"ok": None}, {}, True, None, [{"ok": True}]):
         client, _ = client_of({field: answer})
         with pytest.raises(BadAnswer):

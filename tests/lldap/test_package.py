@@ -1,4 +1,4 @@
-"""What the package promises as a whole."""
+"""Tests the lldap package's generated schema, GraphQL documents and clock."""
 
 import subprocess
 import sys
@@ -15,7 +15,7 @@ PACKAGE = Path(lldap.__file__).parent
 INTROSPECTION = PACKAGE.parent / "sandbox" / "lldap" / "introspection.json"
 
 
-def test_the_schema_module_is_what_the_generator_makes_of_the_introspection(tmp_path):
+def test_schema_module_matches_code_generated_from_introspection(tmp_path):
     generated = tmp_path / "schema.py"
     command = [
         sys.executable,
@@ -37,7 +37,7 @@ def every_document():
 
 
 @pytest.mark.parametrize("document", every_document(), ids=lambda document: document.text[:40])
-def test_every_document_is_one_that_the_server_takes(document):
+def test_every_graphql_document_is_valid_against_lldap_schema(document):
     from graphql import build_client_schema, parse, validate
     from orjson import loads
 
@@ -46,5 +46,5 @@ def test_every_document_is_one_that_the_server_takes(document):
     assert validate(schema, parse(document.text)) == []
 
 
-def test_the_clock_serves_a_work_queue_too():
+def test_system_clock_works_as_clock_of_work_queue():
     assert Queue(clock=lldap.SystemClock()).get(timeout=0.001) is None

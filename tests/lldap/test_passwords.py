@@ -1,4 +1,4 @@
-"""Setting and proving passwords on servers of either version, or upgraded meanwhile."""
+"""Tests setting and verifying passwords with both OPAQUE versions, also during an upgrade."""
 
 import base64
 import json
@@ -36,7 +36,7 @@ each_version = pytest.mark.parametrize("speaks", list(Version), ids=lambda versi
         (CANARY + b"\xff", "the password is not UTF-8 text"),
     ],
 )
-def test_a_value_that_people_cannot_type_is_rejected_and_reaches_no_server(value, reason):
+def test_empty_oversized_or_non_utf8_password_is_rejected_before_any_request(value, reason):
     bed = PasswordBed(V0_7)
     with pytest.raises(PasswordRejected) as caught:
         bed.passwords.set_password("alice", value)
@@ -64,17 +64,17 @@ def test_a_value_that_people_cannot_type_is_rejected_and_reaches_no_server(value
         ),
     ],
 )
-def test_an_odd_password_earns_a_warning(value, warnings):
+def test_password_warnings_flag_short_passwords_whitespace_and_unusual_characters(value, warnings):
     check_password(value)
     assert password_warnings(value) == warnings
 
 
-# Setting
+# Setting passwords
 
 
 @each_version
 @pytest.mark.parametrize("password", [b"x", "pässwörd ❄".encode(), b"p" * 4096], ids=len)
-def test_the_user_can_log_in_with_what_was_set(speaks, password):
+def test_user_can_log_in_with_new_password_after_set_password(speaks, password):
     bed = PasswordBed(speaks)
     bed.passwords.set_password("Alice", password)
     assert bed.can_log_in(password)
@@ -82,7 +82,7 @@ def test_the_user_can_log_in_with_what_was_set(speaks, password):
     assert bed.passwords.has_password("ALICE", password)
 
 
-def test_a_change_costs_four_calls_and_one_argon2():
+def test_password_change_takes_four_requests_and_one_argon2_run():
     bed = PasswordBed(V0_7)
     bed.passwords.set_password("alice", b"first")
     bed.lldap.log.clear()
@@ -94,7 +94,7 @@ def test_a_change_costs_four_calls_and_one_argon2():
 
 
 @pytest.mark.parametrize("call", range(1, 12))
-def test_an_upgrade_before_any_call_ends_with_a_password_that_works(call):
+def test_set_password_succeeds_when_lldap_is_upgraded_between_any_two_requests(call):
     bed = PasswordBed(V0_7)
     bed.before_call(call, bed.lldap.upgrade)
     bed.passwords.set_password("alice", b"password")
@@ -102,7 +102,7 @@ def test_an_upgrade_before_any_call_ends_with_a_password_that_works(call):
     assert bed.calls().count("register/finish") <= 2
 
 
-def test_a_password_that_is_overwritten_meanwhile_is_registered_again():
+def test_set_password_registers_again_when_password_is_overwritten_concurrently():
     bed = PasswordBed(V0_7)
     bed.passwords.set_password("alice", b"first")
     bed.before_call(3, lambda: bed.lldap.set_password("alice", "a person's own"))
@@ -110,7 +110,7 @@ def test_a_password_that_is_overwritten_meanwhile_is_registered_again():
     assert bed.can_log_in(b"password")
 
 
-def test_a_password_that_is_never_the_stored_one_is_given_up_after_two_registrations():
+def test_set_password_gives_up_after_two_registrations_fail_verification():
     bed = PasswordBed(V0_7)
 
     def overwrite(call, forward):
@@ -124,7 +124,7 @@ def test_a_password_that_is_never_the_stored_one_is_given_up_after_two_registrat
     assert bed.calls().count("register/finish") == 2
 
 
-def test_a_server_that_speaks_neither_version_gets_no_registration():
+def test_set_password_sends_no_registration_when_opaque_version_is_unsupported():
     bed = PasswordBed(V0_7)
     bed.lldap.hooks.append(on(PROOF, garble(lambda _: b'{"credential_response":"AAAA"}'), times=9))
     with pytest.raises(UnsupportedServer, match=r"neither OPAQUE 0\.7 nor 4\.0"):
@@ -136,7 +136,7 @@ def test_a_server_that_speaks_neither_version_gets_no_registration():
     assert bed.can_log_in(b"password"), "it is looked for again"
 
 
-def test_a_failed_own_proof_counts_only_after_a_login_with_the_file_read_again():
+def test_set_password_raises_login_refused_until_rotated_admin_password_is_in_file():
     bed = PasswordBed(V0_7)
     bed.passwords.set_password("alice", b"first")
     bed.lldap.set_password("admin", "rotated password")
@@ -148,7 +148,7 @@ def test_a_failed_own_proof_counts_only_after_a_login_with_the_file_read_again()
 
 
 @pytest.mark.parametrize("fault", [refuse, lose_answer, answer(Response(500))])
-def test_a_finish_that_failed_is_no_success(fault):
+def test_set_password_raises_when_register_finish_request_fails(fault):
     bed = PasswordBed(V0_7)
     bed.lldap.hooks.append(on(FINISH, fault))
     with pytest.raises(LldapError):
@@ -169,7 +169,7 @@ BROKEN = {
 
 @each_version
 @pytest.mark.parametrize("broken", BROKEN.values(), ids=BROKEN.keys())
-def test_an_answer_of_another_protocol_is_not_finished_and_shows_no_password(speaks, broken):
+def test_malformed_response_aborts_registration_without_leaking_password(speaks, broken):
     bed = PasswordBed(speaks)
 
     def change(body):
@@ -184,17 +184,17 @@ def test_an_answer_of_another_protocol_is_not_finished_and_shows_no_password(spe
         assert secret not in text
 
 
-# Proving
+# Verifying passwords
 
 
-def test_the_version_found_last_is_tried_first():
+def test_version_detection_tries_last_detected_opaque_version_first():
     bed = PasswordBed(V4_0)
     bed.passwords.has_password("alice", b"password")
     assert bed.calls("admin") == ["login/start"] * 3, "0.7 was tried once"
 
 
 @each_version
-def test_has_password_tells_the_stored_password_from_all_others(speaks):
+def test_has_password_is_true_only_for_stored_password(speaks):
     bed = PasswordBed(speaks)
     assert not bed.passwords.has_password("alice", b"password")
     bed.lldap.set_password("alice", "password")
@@ -205,7 +205,7 @@ def test_has_password_tells_the_stored_password_from_all_others(speaks):
 
 
 @pytest.mark.parametrize("call", range(1, 5))
-def test_a_record_that_waits_for_its_owners_login_is_proved_in_the_old_version(call):
+def test_has_password_verifies_old_format_password_after_lldap_upgrade(call):
     bed = PasswordBed(V0_7)
     bed.lldap.set_password("alice", "password")
     bed.before_call(call, bed.lldap.upgrade)
@@ -214,7 +214,7 @@ def test_a_record_that_waits_for_its_owners_login_is_proved_in_the_old_version(c
     assert not bed.passwords.is_misregistered("alice", b"password")
 
 
-def test_another_conflict_is_no_old_record():
+def test_has_password_raises_conflict_for_http_409_with_unknown_error_code():
     bed = PasswordBed(V4_0)
     conflict = Response.of_json(409, {"error_code": "something_new"})
     bed.lldap.hooks.append(on(PROOF, answer(conflict)))
@@ -231,7 +231,7 @@ def test_another_conflict_is_no_old_record():
         (V4_0, V4_0, True, False),
     ],
 )
-def test_a_password_registered_in_the_wrong_version_is_not_one_that_works(
+def test_has_password_is_false_when_registered_with_wrong_opaque_version(
     registered_in, speaks, works, misregistered
 ):
     bed = PasswordBed(speaks)
@@ -242,10 +242,10 @@ def test_a_password_registered_in_the_wrong_version_is_not_one_that_works(
     assert not bed.passwords.is_misregistered("alice", b"other")
 
 
-# Ending sessions; tests/e2e/reallldap/test_tokens.py shows what becomes of the tokens
+# Ending a user's sessions. tests/e2e/reallldap/test_tokens.py checks the effect on real tokens.
 
 
-def test_the_operators_own_sessions_are_never_ended():
+def test_end_sessions_refuses_operators_own_account():
     bed = PasswordBed(V0_7)
     with pytest.raises(Refused, match="own account"):
         bed.passwords.end_sessions("ADMIN", bed.file.encode())
@@ -253,7 +253,7 @@ def test_the_operators_own_sessions_are_never_ended():
 
 
 @pytest.mark.parametrize("allowed", [0, 1])
-def test_login_and_logout_of_a_user_are_fenced(allowed):
+def test_before_write_hook_can_abort_login_and_logout_of_end_sessions(allowed):
     permits = [None] * allowed
     bed = PasswordBed(V0_7, before_write=lambda _: permits.pop())
     bed.lldap.set_password("alice", CANARY.decode())
@@ -266,7 +266,7 @@ def test_login_and_logout_of_a_user_are_fenced(allowed):
     ("path", "status"),
     [("simple/login", 401), ("logout", 401), ("logout", 404), ("logout", 200)],
 )
-def test_a_proxys_answer_is_neither_a_logout_nor_a_refused_login(path, status):
+def test_end_sessions_reports_unconfirmed_logout_when_proxy_responds_instead_of_lldap(path, status):
     bed = PasswordBed(V0_7)
     bed.passwords.set_password("alice", CANARY)
     bed.lldap.hooks.append(on(f"/auth/{path}", answer(Response(status))))

@@ -1,4 +1,4 @@
-"""What the package offers to other programs, beyond what the operator calls."""
+"""Tests that released APIs of the lldap package and the sandbox keep working for other programs."""
 
 import copy
 from contextlib import closing
@@ -29,7 +29,7 @@ from tests.lldap.password_bed import PasswordBed
 from tests.support.lldap_session import ADMIN_PASSWORD, new_lldap
 
 
-def test_a_request_of_ones_own_is_answered_as_json_and_fenced_if_it_writes():
+def test_custom_graphql_request_returns_json_and_calls_before_write_only_for_writes():
     fenced = []
     bed = PasswordBed(Version.V0_7, before_write=fenced.append)
     request = Request(Document("users", "{users {id}}"), {}, Asked("users"))
@@ -43,7 +43,7 @@ def test_a_request_of_ones_own_is_answered_as_json_and_fenced_if_it_writes():
 
 
 @pytest.mark.parametrize("names", [("session", "session"), ("endpoints", "logins")])
-def test_a_version_is_found_by_a_proof_after_the_moment(names):
+def test_found_after_detects_opaque_version_again_only_if_cached_result_is_older(names):
     bed = PasswordBed(Version.V0_7)
     assert all(isinstance(each, opaque.Client) for each in bed.clients)
     exchange = PasswordExchange(**{names[0]: bed.session}, clients=bed.clients)
@@ -56,7 +56,7 @@ def test_a_version_is_found_by_a_proof_after_the_moment(names):
     assert bed.passwords.set_password("alice", b"a password") is Version.V4_0
 
 
-def test_the_mirror_knows_who_has_an_address():
+def test_mirror_email_owner_finds_user_by_current_email_ignoring_case():
     bed = PasswordBed(Version.V0_7)
     mirror = Mirror("admin", lambda _: None, clock=bed.lldap.clock)
     mirror.refresh(Client(bed.session))
@@ -75,19 +75,19 @@ def test_the_mirror_knows_who_has_an_address():
         ("DATE_TIME", "2016-12-31T23:59:60Z", "2016-12-31T23:59:60+00:00"),
     ],
 )
-def test_a_value_is_printed_as_lldap_does(kind, written, printed):
+def test_to_strings_formats_attribute_values_like_lldap(kind, written, printed):
     schema = AttributeSchema("a", AttributeType(kind))
     assert to_strings(schema, parse(schema, [written])) == (printed,)
 
 
-def test_an_instant_is_made_of_a_number_or_a_datetime():
+def test_instant_can_be_built_from_seconds_or_datetime():
     (found,) = parse(AttributeSchema("a", AttributeType.DATE_TIME), ["1970-01-01T00:00:05Z"])
     assert found.seconds == 719_163 * 86_400 + 5
     assert found == Instant(found.seconds, 0) == Instant(seconds=found.seconds, nanoseconds=0)
     assert found == Instant(second=found.second, nanoseconds=0) == copy.copy(found)
 
 
-def test_the_sandbox_serves_under_a_prefix_and_can_drip():
+def test_sandbox_lldap_supports_url_prefix_and_slow_response_fault():
     lldap, clock, own = (
         new_lldap(prefix="/ldap"),
         SystemClock(),

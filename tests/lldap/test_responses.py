@@ -1,4 +1,4 @@
-"""Whatever a server sends: a model or a typed error, and nothing else."""
+"""Tests that any server response, however malformed, yields a valid model or an LldapError."""
 
 import copy
 from collections.abc import Mapping
@@ -28,7 +28,7 @@ LOGIN_START = "/auth/opaque/login/start"
 
 
 def outcome_of(answer, call):
-    """What `call` returns or the LldapError that it raises; anything else fails the test."""
+    """Run `call` on a client that receives `answer`, and return the result or the LldapError."""
     client = Client(session_of(ScriptedTransport(answer)))
     try:
         return call(client)
@@ -53,21 +53,21 @@ def outcome_of(answer, call):
         (b'{"data":null,"errors":[{"message":"Entity not found: `bob`"}]}', NotFound),
     ],
 )
-def test_only_a_whole_answer_is_one(body, kind):
+def test_malformed_or_error_response_body_raises_matching_error_class(body, kind):
     error = outcome_of(Answer(200, "", body), lambda client: client.user("bob"))
     assert type(error) is kind
     assert error.__context__ is None
 
 
 @pytest.mark.parametrize("status", [400, 500])
-def test_data_with_a_status_for_errors_is_no_answer(status):
+def test_response_with_data_is_rejected_when_http_status_is_an_error(status):
     answer = Answer(status, "", b'{"data":{"users":[]}}')
     found = outcome_of(answer, lambda client: client.find_user_by_email("a@b.c"))
     assert type(found) is BadAnswer
 
 
 @given(st.binary(max_size=200), st.integers(100, 599))
-def test_any_bytes_are_an_error_and_nothing_is_absent(body, status):
+def test_random_response_bytes_raise_lldap_error_but_never_not_found(body, status):
     answer = Answer(status, "", body)
     calls = [
         lambda client: client.user("bob"),
@@ -99,7 +99,8 @@ DIRECTORY = {
     "groups": [group_json()],
     "schema": {"userSchema": {"attributes": [ATTRIBUTE]}, "groupSchema": {"attributes": []}},
 }
-READS = {  # each call with a right answer, and what it then returns
+# Each entry holds a client call and the `data` of a valid response to that call.
+READS = {
     "create": (lambda client: client.create_user("bob", "b@c.de"), {"createUser": USER}),
     "user_with_groups": (
         lambda client: client.user_with_groups("bob"),
@@ -117,7 +118,7 @@ READS = {  # each call with a right answer, and what it then returns
 
 
 def well_typed(value):
-    """Whether a model holds what its fields are for."""
+    """Return whether the fields of a parsed model have plausible types, checking recursively."""
     match value:
         case Directory():
             schema = [*value.schema.user.values(), *value.schema.group.values()]
@@ -136,13 +137,13 @@ def well_typed(value):
     return type(value) in {str, int, Digest, type(None)}
 
 
-# By what the call knows that it is the right thing.
+# For these calls, the client must check that this field of the result matches the request.
 ASKED = {"create": "id", "group": "id", "create_group": "display_name"}
 ODD = [None, True, 8, "al", [], [8], {}, {"id": 8}]
 
 
 def spoilt(whole):
-    """`whole` again and again, each time with one part of it odd or left out."""
+    """Yield copies of the JSON value `whole`, each with one part replaced by junk or removed."""
     yield from ODD
     if not isinstance(whole, dict | list):
         return
@@ -157,7 +158,7 @@ def spoilt(whole):
 
 
 @pytest.mark.parametrize("name", READS)
-def test_an_answer_with_one_odd_value_is_an_error_or_well_typed(name):
+def test_response_with_one_corrupted_field_yields_error_or_correctly_typed_model(name):
     call, right = READS[name]
     whole = outcome_of(Answer(200, "", orjson.dumps({"data": right})), call)
     assert well_typed(whole)
@@ -170,7 +171,7 @@ def test_an_answer_with_one_odd_value_is_an_error_or_well_typed(name):
 
 
 @given(st.binary(max_size=100), st.sampled_from([200, 400, 401, 409, 500]))
-def test_any_answer_of_a_path_of_auth_is_an_object_or_an_error(body, status):
+def test_random_response_from_auth_endpoint_yields_dict_or_lldap_error(body, status):
     session = session_of(ScriptedTransport(Answer(status, "", body)))
     found = outcome_of(
         Answer(status, "", body),
@@ -180,7 +181,7 @@ def test_any_answer_of_a_path_of_auth_is_an_object_or_an_error(body, status):
     assert isinstance(found, LldapError) or status == 200
 
 
-def test_a_text_is_no_list_of_texts():
+def test_user_lookup_raises_when_attribute_value_is_string_instead_of_list():
     user = {**USER, "attributes": [{"name": "mail", "value": "ab"}]}
     answer = Answer(200, "", orjson.dumps({"data": {"user": user}}))
     assert isinstance(outcome_of(answer, lambda client: client.user("bob")), BadAnswer)

@@ -1,4 +1,4 @@
-"""The fingerprint of the key of real lldap servers."""
+"""Tests the fingerprint of lldap's server key against real lldap servers."""
 
 from contextlib import ExitStack, closing
 
@@ -20,7 +20,7 @@ def read_key(server, stack):
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-def test_it_survives_a_restart_and_an_upgrade_but_not_a_new_key_seed(version):
+def test_key_fingerprint_survives_restart_and_upgrade_but_not_new_key_seed(version):
     with ExitStack() as stack:
         server = LldapProcess(version, stack)
         first = read_key(server, stack).current

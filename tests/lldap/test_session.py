@@ -1,4 +1,4 @@
-"""One session for all threads: logins, permissions, writes, deadlines."""
+"""Tests the logins, retries, deadlines and thread safety of `Session`."""
 
 import threading
 from collections import Counter
@@ -38,7 +38,7 @@ CANARY = "S3cr3t-CANARY-é"
 
 
 class Recorded:
-    """Metrics that remember."""
+    """A metrics stub that records each observed call and login."""
 
     def __init__(self):
         self.calls = []
@@ -51,7 +51,7 @@ class Recorded:
         self.logins.append(outcome)
 
 
-def test_the_first_call_logs_in_and_the_next_ones_do_not():
+def test_session_logs_in_on_first_call_and_reuses_token():
     transport = ScriptedTransport(OK)
     session = session_of(transport)
     assert session.generation == 0
@@ -66,7 +66,7 @@ def test_the_first_call_logs_in_and_the_next_ones_do_not():
     assert session.generation == 1
 
 
-def test_a_token_that_is_refused_is_renewed_and_the_call_repeated_once():
+def test_session_renews_token_and_retries_call_after_401():
     transport = ScriptedTransport(OK, EXPIRED, OK)
     session = session_of(transport)
     session.graphql(*READ)
@@ -74,7 +74,7 @@ def test_a_token_that_is_refused_is_renewed_and_the_call_repeated_once():
     assert [sent.token for sent in transport.calls] == ["token-1", "token-1", "token-2"]
 
 
-def test_a_call_that_is_refused_with_the_new_token_too_is_forbidden():
+def test_call_raises_forbidden_when_renewed_token_also_gets_401():
     transport = ScriptedTransport(EXPIRED)
     session = session_of(transport)
     with pytest.raises(Forbidden):
@@ -83,7 +83,7 @@ def test_a_call_that_is_refused_with_the_new_token_too_is_forbidden():
     assert len(transport.calls) == 2
 
 
-def test_the_token_is_not_looked_into():
+def test_session_accepts_very_long_token_that_is_not_a_jwt():
     login = json_answer({"token": "of-an-account-in-many-groups" * 4000})
     transport = ScriptedTransport(OK, logins=(login,))
     assert session_of(transport).graphql(*READ) == {"users": []}
@@ -101,14 +101,14 @@ def test_the_token_is_not_looked_into():
         text_answer("", 200),
     ],
 )
-def test_an_answer_without_a_token_is_no_login(login):
+def test_login_fails_when_response_has_no_valid_token(login):
     transport = ScriptedTransport(OK, logins=(login,))
     with pytest.raises(BadAnswer):
         session_of(transport).graphql(*READ)
     assert transport.calls == []
 
 
-def test_the_password_is_read_anew_for_each_login():
+def test_session_rereads_password_for_each_login():
     passwords = iter(["old", "new"])
     transport = ScriptedTransport(EXPIRED, OK)
     session = session_of(transport, credentials=lambda: Credentials("admin", next(passwords)))
@@ -116,14 +116,14 @@ def test_the_password_is_read_anew_for_each_login():
     assert [sent.json["password"] for sent in transport.logins] == ["old", "new"]
 
 
-def test_a_registration_with_an_expired_token_works_after_the_login():
+def test_password_registration_is_retried_after_token_expired():
     transport = ScriptedTransport(EXPIRED, json_answer({"server_data": "x"}))
     session = session_of(transport)
     answer = session.post(START, {"username": "bob"}, authenticated=True, write=True)
     assert answer == {"server_data": "x"}
 
 
-def test_a_401_that_no_login_helps_makes_no_more_logins():
+def test_persistent_401_from_one_endpoint_renews_token_only_once():
     transport = ScriptedTransport(lambda sent: EXPIRED if sent.path == START else OK)
     session = session_of(transport)
     for _ in range(5):
@@ -133,7 +133,7 @@ def test_a_401_that_no_login_helps_makes_no_more_logins():
     assert session.graphql(*READ) == {"users": []}
 
 
-def test_a_token_that_expired_is_renewed_after_a_refusal_too():
+def test_expired_token_is_still_renewed_after_earlier_forbidden_call():
     transport = ScriptedTransport(EXPIRED, EXPIRED, OK, EXPIRED, OK)
     session = session_of(transport)
     with pytest.raises(Forbidden):
@@ -147,7 +147,11 @@ def test_a_token_that_expired_is_renewed_after_a_refusal_too():
 
 
 class CountingClock(FakeClock):
-    """Whoever waits for a login has asked for the time twice: `all_wait` is set when `size` did."""
+    """A clock that sets `all_wait` once `size` threads have each read the time twice.
+
+    A thread reads the time twice before it waits for a login, so `all_wait` means that all threads
+    have joined the login.
+    """
 
     def __init__(self, size):
         super().__init__()
@@ -162,7 +166,7 @@ class CountingClock(FakeClock):
         return super().monotonic()
 
 
-def test_twenty_threads_share_one_refused_login():
+def test_concurrent_logins_send_one_request_and_all_get_login_refused():
     clock = CountingClock(20)
 
     def refuse(_):
@@ -175,7 +179,7 @@ def test_twenty_threads_share_one_refused_login():
     assert len(transport.logins) == 1
 
 
-def test_twenty_threads_that_meet_a_401_make_one_login():
+def test_concurrent_calls_that_get_401_renew_token_only_once():
     transport = ScriptedTransport(lambda sent: OK if sent.token == "token-2" else EXPIRED)
     session = session_of(transport)
     session.login()
@@ -184,7 +188,7 @@ def test_twenty_threads_that_meet_a_401_make_one_login():
     assert len(transport.logins) == 2
 
 
-def test_who_waits_for_a_login_waits_no_longer_than_the_deadline():
+def test_waiting_for_login_of_another_thread_times_out_at_deadline():
     entered, leave = threading.Event(), threading.Event()
 
     def stuck(_):
@@ -202,7 +206,7 @@ def test_who_waits_for_a_login_waits_no_longer_than_the_deadline():
         assert first.result(10.0) == session.login()
 
 
-def test_a_login_that_is_interrupted_leaves_nobody_waiting():
+def test_next_login_succeeds_after_keyboard_interrupt_during_login():
     def interrupt(_):
         raise KeyboardInterrupt
 
@@ -215,7 +219,7 @@ def test_a_login_that_is_interrupted_leaves_nobody_waiting():
 # Writes
 
 
-def test_a_write_is_sent_once_whatever_happens():
+def test_write_is_not_retried_after_connection_or_server_error():
     for fault in (
         ConnectionFailed("refused"),
         OutcomeUnknown("reset"),
@@ -229,7 +233,7 @@ def test_a_write_is_sent_once_whatever_happens():
         assert len(transport.calls) == 1
 
 
-def test_only_a_write_asks_before_it_is_sent():
+def test_before_write_hook_is_called_for_writes_but_not_reads():
     asked = []
     clock = FakeClock()
     session = session_of(ScriptedTransport(OK), clock, before_write=asked.append)
@@ -244,7 +248,7 @@ def test_only_a_write_asks_before_it_is_sent():
 # Deadlines
 
 
-def test_login_and_repetition_share_the_deadline_of_the_call():
+def test_logins_and_retry_share_deadline_of_original_call():
     clock = FakeClock()
     token = json_answer({"token": "token"})
     transport = ScriptedTransport(
@@ -254,7 +258,7 @@ def test_login_and_repetition_share_the_deadline_of_the_call():
     assert [sent.timeout for sent in transport.sent] == [8.0, 7.0, 5.0, 4.0]
 
 
-def test_a_call_is_not_sent_when_the_login_took_all_the_time():
+def test_call_is_not_sent_when_login_uses_up_deadline():
     clock = FakeClock()
     token = json_answer({"token": "token"})
     transport = ScriptedTransport(OK, logins=(advancing(clock, 8.0, token),))
@@ -266,10 +270,10 @@ def test_a_call_is_not_sent_when_the_login_took_all_the_time():
     assert len(transport.logins) == 1
 
 
-# What is seen of it
+# Metrics, secrecy and slow servers
 
 
-def test_calls_and_logins_are_counted_with_their_outcome():
+def test_metrics_record_outcome_of_each_call_and_login():
     clock, metrics = FakeClock(), Recorded()
     transport = ScriptedTransport(advancing(clock, 0.5, OK), failed("odd"))
     session = session_of(transport, clock, metrics=metrics)
@@ -280,7 +284,7 @@ def test_calls_and_logins_are_counted_with_their_outcome():
     assert metrics.logins == ["ok"]
 
 
-def test_neither_password_nor_token_is_in_a_repr_or_an_error():
+def test_reprs_and_errors_contain_neither_password_nor_token():
     credentials = Credentials("admin", CANARY)
     token = json_answer({"token": "S3cr3t-TOKEN"})
     echo = text_answer(f"{CANARY} S3cr3t-TOKEN", 500)
@@ -297,7 +301,7 @@ def test_neither_password_nor_token_is_in_a_repr_or_an_error():
     assert not [text for text in seen if "S3cr3t" in text]
 
 
-def test_a_read_that_lldap_was_too_busy_to_take_is_repeated_once_and_a_write_never():
+def test_http_408_retries_read_once_but_never_write():
     busy = text_answer("", 408)
     assert session_of(ScriptedTransport(busy, OK)).graphql(*READ) == {"users": []}
     for call, replies in ((READ, [busy, busy, OK]), (WRITE, [busy, OK])):
@@ -305,7 +309,7 @@ def test_a_read_that_lldap_was_too_busy_to_take_is_repeated_once_and_a_write_nev
             session_of(ScriptedTransport(*replies)).graphql(*call)
 
 
-def test_a_long_read_gives_its_login_no_more_time_than_any_call():
+def test_login_keeps_normal_timeout_when_query_has_longer_timeout():
     transport = ScriptedTransport(OK)
     session_of(transport, call_seconds=2.0).graphql(replace(READ[0], min_seconds=300.0), *READ[1:])
     assert [each.timeout for each in transport.sent] == [2.0, 300.0]

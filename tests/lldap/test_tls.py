@@ -1,4 +1,4 @@
-"""TLS: whom the transport trusts, and when it looks again."""
+"""Tests which TLS certificates `HttpTransport` trusts, and when it reloads the CA file."""
 
 import ssl
 import time
@@ -15,7 +15,7 @@ from tests.support.certificates import Authority
 
 @pytest.fixture
 def trusted(tmp_path):
-    """The CA file, with the authority that the server's certificate is from."""
+    """Return the path of a CA file that holds the issuer of the test server's certificate."""
     file = tmp_path / "ca.pem"
     file.write_bytes(AUTHORITY.pem)
     return file
@@ -38,12 +38,13 @@ def connected(ca_file, handler=answer_all, **certificate):
             transport.close()
 
 
-def test_a_home_made_authority_is_trusted_where_python_is_strict(trusted, monkeypatch):
+def test_self_made_ca_is_trusted_when_python_defaults_to_strict_x509_checks(trusted, monkeypatch):
     made_here = ssl.create_default_context
 
     def strict(**options):
         context = made_here(**options)
-        context.verify_flags |= ssl.VERIFY_X509_STRICT  # as Python does since 3.13
+        # Python 3.13 and later set this flag by default.
+        context.verify_flags |= ssl.VERIFY_X509_STRICT
         return context
 
     monkeypatch.setattr(ssl, "create_default_context", strict)
@@ -59,7 +60,9 @@ def test_a_home_made_authority_is_trusted_where_python_is_strict(trusted, monkey
         (AUTHORITY, {"days": -1}, "certificate has expired"),
     ],
 )
-def test_a_server_that_is_not_trusted_is_sent_nothing(trusted, authority, options, reason):
+def test_no_request_is_sent_when_server_certificate_fails_verification(
+    trusted, authority, options, reason
+):
     trusted.write_bytes(authority.pem)
     with connected(trusted, **options) as (transport, server):
         error = failure(transport)
@@ -69,7 +72,7 @@ def test_a_server_that_is_not_trusted_is_sent_nothing(trusted, authority, option
         assert server.requests == []
 
 
-def test_the_deadline_holds_within_tls(trusted):
+def test_timeout_applies_to_slow_response_over_tls(trusted):
     def drip(connection):
         connection.request()
         connection.drip(b"HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\n")
@@ -80,8 +83,9 @@ def test_the_deadline_holds_within_tls(trusted):
         assert time.monotonic() - began < 2.0
 
 
-def test_what_comes_after_an_answer_is_not_taken_for_the_next(trusted):
-    more = b"x" * 8192  # what is read ahead: the rest stays within TLS
+def test_extra_bytes_after_response_are_not_read_as_next_response(trusted):
+    # The body fills the client's read buffer exactly, so the extra bytes stay in the TLS layer.
+    more = b"x" * 8192
 
     def too_much(connection):
         while connection.request():
@@ -92,7 +96,7 @@ def test_what_comes_after_an_answer_is_not_taken_for_the_next(trusted):
         assert [send(transport, max_bytes=8192).body for _ in range(2)] == [more] * 2
 
 
-def test_the_authority_is_read_again_when_its_file_changes(trusted):
+def test_ca_file_is_reloaded_after_change(trusted):
     trusted.write_bytes(OTHER.pem)
     with connected(trusted) as (transport, _):
         assert type(failure(transport)) is ConnectionFailed
@@ -101,7 +105,7 @@ def test_the_authority_is_read_again_when_its_file_changes(trusted):
 
 
 @pytest.mark.parametrize("content", [b"no certificate", b"", None])
-def test_an_authority_that_is_gone_or_broken_leaves_the_last_good_one(trusted, content):
+def test_last_valid_ca_is_kept_when_ca_file_is_deleted_or_corrupted(trusted, content):
     with connected(trusted) as (transport, server):
         assert send(transport).status == 200
         trusted.unlink() if content is None else trusted.write_bytes(content)
@@ -110,14 +114,14 @@ def test_an_authority_that_is_gone_or_broken_leaves_the_last_good_one(trusted, c
 
 
 @pytest.mark.parametrize("content", [b"no certificate", None])
-def test_an_authority_that_is_none_at_the_start_is_a_mistake(trusted, content):
+def test_transport_constructor_raises_when_ca_file_is_missing_or_invalid(trusted, content):
     trusted.unlink() if content is None else trusted.write_bytes(content)
     with pytest.raises(OSError, match=r".+"):
         HttpTransport("https://lldap", clock=SystemClock(), ca_file=trusted)
 
 
 @pytest.mark.parametrize("host", ["127.0.0.2", "127.0.0.3"])
-def test_through_a_tunnel_the_certificate_must_be_for_the_host_of_the_url(trusted, host):
+def test_certificate_must_match_url_host_when_connecting_through_tunnel(trusted, host):
     with connected(trusted, host="127.0.0.2") as (_, server):
         tunnel = {(host, 443): ("127.0.0.1", int(server.url.rpartition(":")[2]))}
         transport = HttpTransport(
@@ -131,7 +135,7 @@ def test_through_a_tunnel_the_certificate_must_be_for_the_host_of_the_url(truste
                     send(transport)
 
 
-def test_the_ca_file_may_hold_an_intermediate_authority(trusted):
+def test_intermediate_ca_in_ca_file_is_trusted_without_root(trusted):
     is_ca = x509.BasicConstraints(ca=True, path_length=None)
     intermediate = OTHER._signed(AUTHORITY._name, AUTHORITY._key.public_key(), [is_ca])
     trusted.write_bytes(intermediate.public_bytes(Encoding.PEM))

@@ -1,4 +1,4 @@
-"""Calls over HTTP to a raw server on loopback: answers, connections, faults and deadlines."""
+"""Tests `HttpTransport` against a loopback server: responses, connections, faults, timeouts."""
 
 import base64
 import gzip
@@ -28,7 +28,7 @@ CHUNKED = OK + b"Transfer-Encoding: chunked\r\n\r\n"
 
 
 def raw(*parts):
-    """Answers every request with these bytes; the connection ends with the first."""
+    """Return a handler that reads one request, sends these bytes and ends the connection."""
 
     def handler(connection):
         connection.request()
@@ -37,10 +37,10 @@ def raw(*parts):
     return handler
 
 
-# Answers
+# Requests and responses
 
 
-def test_a_call_is_one_post_with_its_headers_and_its_body(connect):
+def test_send_makes_one_post_with_expected_path_headers_and_body(connect):
     transport, server = connect(answer_all, path="/a b/")
     assert send(transport) == Answer(200, "", b"{}")
     (request,) = server.requests
@@ -69,17 +69,17 @@ def test_a_call_is_one_post_with_its_headers_and_its_body(connect):
     ],
     ids=["chunks", "HTTP/1.0", "until the end", "continue", "gzip"],
 )
-def test_answers_come_as_proxies_send_them(connect, answer):
+def test_send_reads_chunked_gzip_unsized_and_100_continue_responses(connect, answer):
     transport, _ = connect(answer)
     assert send(transport) == Answer(200, "", b"{}")
 
 
-def test_an_answer_without_a_body_may_come_over_http_1_0(connect):
+def test_send_accepts_http_1_0_response_without_body(connect):
     transport, _ = connect(raw(b"HTTP/1.0 200 OK\r\n\r\n"))
     assert send(transport) == Answer(200, "", b"")
 
 
-def test_a_redirect_is_an_answer_and_is_not_followed(connect):
+def test_redirect_is_returned_and_not_followed(connect):
     _, other = connect(answer_all)
 
     def redirect(connection):
@@ -91,7 +91,7 @@ def test_a_redirect_is_an_answer_and_is_not_followed(connect):
     assert other.requests == []
 
 
-def test_cookies_proxies_and_netrc_are_left_alone(connect, monkeypatch, tmp_path):
+def test_transport_ignores_cookies_proxy_variables_and_netrc(connect, monkeypatch, tmp_path):
     netrc = tmp_path / "netrc"
     netrc.write_text("machine 127.0.0.1 login somebody password else\n")
     monkeypatch.setenv("NETRC", str(netrc))
@@ -112,7 +112,7 @@ def test_cookies_proxies_and_netrc_are_left_alone(connect, monkeypatch, tmp_path
     assert proxy.requests == []
 
 
-def test_an_answer_may_have_as_many_bytes_as_allowed_and_no_more(connect):
+def test_response_is_rejected_only_when_larger_than_max_bytes(connect):
     def growing(connection):
         for size in (1000, 1001):
             connection.request()
@@ -121,21 +121,23 @@ def test_an_answer_may_have_as_many_bytes_as_allowed_and_no_more(connect):
     transport, server = connect(growing, raw(CHUNKED, b"3e9\r\n", b"x" * 1001, b"\r\n"), answer_all)
     assert len(send(transport).body) == 1000
     assert type(failure(transport)) is AnswerTooLarge
-    assert server.connections[0].closed.wait(10)  # else the next call may still take it
+    # Wait until the first connection is closed, or the next request might reuse it.
+    assert server.connections[0].closed.wait(10)
     assert type(failure(transport)) is AnswerTooLarge
     assert send(transport).status == 200
     assert len(server.connections) == 3
 
 
-def test_the_page_of_a_redirect_is_read_no_further_than_allowed(connect):
+def test_size_limit_applies_to_body_of_redirect(connect):
     head = b"HTTP/1.1 302 Found\r\nLocation: /login\r\nContent-Length: 9999999999\r\n\r\n"
     transport, _ = connect(raw(head, b"x" * 100_000))
     assert type(failure(transport)) is AnswerTooLarge
 
 
-def test_a_body_that_a_proxy_may_refuse_is_compressed(connect):
+def test_large_request_body_is_sent_gzip_compressed(connect):
     transport, server = connect(answer_all)
-    body = base64.b64encode(random.Random(1).randbytes(780_000))  # as a picture is sent
+    # Random bytes in base64 compress about as poorly as an uploaded photo.
+    body = base64.b64encode(random.Random(1).randbytes(780_000))
     send(transport, body=body)
     head, _, sent = server.requests[0].partition(b"\r\n\r\n")
     assert b"Content-Encoding: gzip" in head
@@ -146,7 +148,7 @@ def test_a_body_that_a_proxy_may_refuse_is_compressed(connect):
 # Connections
 
 
-def test_a_connection_is_kept_until_it_was_idle_for_a_second(connect):
+def test_connection_is_reused_until_idle_for_one_second(connect):
     clock = FakeClock()
     transport, server = connect(answer_all, clock=clock)
     for _ in range(3):
@@ -158,7 +160,7 @@ def test_a_connection_is_kept_until_it_was_idle_for_a_second(connect):
     assert len(server.connections) == 2
 
 
-def test_a_connection_that_the_server_has_closed_is_not_used(connect):
+def test_connection_closed_by_server_is_not_reused(connect):
     transport, server = connect(raw(OK, b"Content-Length: 2\r\n\r\n{}"))
     for number in range(1, 4):
         send(transport)
@@ -166,7 +168,7 @@ def test_a_connection_that_the_server_has_closed_is_not_used(connect):
         assert server.connections[-1].closed.wait(10)
 
 
-def test_a_connection_is_not_used_again_after_a_refusal(connect):
+def test_connection_is_not_reused_after_401(connect):
     def refuse(connection):
         while connection.request():
             connection.answer(b"", "401 Unauthorized")
@@ -176,7 +178,7 @@ def test_a_connection_is_not_used_again_after_a_refusal(connect):
 
 
 @pytest.mark.parametrize("write", [False, True])
-def test_only_a_read_is_repeated_when_a_kept_connection_is_closed_unanswered(connect, write):
+def test_only_reads_are_retried_when_reused_connection_closes_without_response(connect, write):
     def answer_one(connection):
         connection.request()
         connection.answer()
@@ -189,12 +191,12 @@ def test_only_a_read_is_repeated_when_a_kept_connection_is_closed_unanswered(con
     assert len(server.requests) == (2 if write else 3)
 
 
-def test_a_compressed_answer_is_limited_too(connect):
+def test_size_limit_applies_to_decompressed_response(connect):
     transport, _ = connect(raw(OK, b"Content-Encoding: gzip\r\n\r\n", gzip.compress(b"x" * 1001)))
     assert type(failure(transport)) is AnswerTooLarge
 
 
-def test_threads_have_a_connection_each(connect):
+def test_concurrent_requests_succeed_with_at_most_one_connection_per_thread(connect):
     transport, server = connect(answer_all)
     results = together(16, lambda: [send(transport).status for _ in range(20)])
     assert results == [[200] * 20] * 16
@@ -204,8 +206,11 @@ def test_threads_have_a_connection_each(connect):
 @pytest.mark.parametrize(
     ("hosts", "timeout"), [(["127.0.0.3", "127.0.0.1"], 5.0), (["127.0.0.3"] * 3, 0.3)]
 )
-@needs_linux  # for 127.0.0.3, and a full backlog that leaves a client waiting
-def test_a_dead_address_leaves_time_for_the_others(connect, monkeypatch, hosts, timeout):
+# On Linux, 127.0.0.3 is a loopback address, and a full listen backlog makes a client wait.
+@needs_linux
+def test_unresponsive_ip_address_leaves_time_to_try_remaining_addresses(
+    connect, monkeypatch, hosts, timeout
+):
     transport, server = connect(answer_all)
 
     def addresses(_name, port, **_):
@@ -245,7 +250,7 @@ def test_a_dead_address_leaves_time_for_the_others(connect, monkeypatch, hosts, 
         "http://[::1",
     ],
 )
-def test_a_url_that_is_none_is_a_mistake_and_is_not_quoted(url):
+def test_invalid_url_raises_value_error_without_leaking_password(url):
     with pytest.raises(ValueError, match=r".+") as caught:
         HttpTransport(url, clock=SystemClock())
     assert "password" not in str(caught.value)
@@ -260,7 +265,7 @@ def test_a_url_that_is_none_is_a_mistake_and_is_not_quoted(url):
         ("lldap.example.", "lldap.example."),
     ],
 )
-def test_a_name_is_sent_as_it_is_looked_up(connect, monkeypatch, name, host):
+def test_dns_lookup_and_host_header_use_same_ascii_host_name(connect, monkeypatch, name, host):
     _, server = connect(answer_all)
     asked = []
 
@@ -279,7 +284,7 @@ def test_a_name_is_sent_as_it_is_looked_up(connect, monkeypatch, name, host):
 # Faults
 
 
-def test_without_a_connection_nothing_was_sent():
+def test_refused_connection_raises_connection_failed_with_address():
     with socket.socket() as nobody_listens:
         nobody_listens.bind(("127.0.0.1", 0))
         port = nobody_listens.getsockname()[1]
@@ -291,7 +296,7 @@ def test_without_a_connection_nothing_was_sent():
 @pytest.mark.parametrize(
     "reason", [socket.gaierror(-2, "Name or service not known"), UnicodeError("label too long")]
 )
-def test_a_name_without_an_address_is_no_connection(monkeypatch, reason):
+def test_failed_dns_lookup_raises_connection_failed(monkeypatch, reason):
     def look_up(*_, **__):
         raise reason
 
@@ -307,7 +312,8 @@ def reset_after_the_request(connection):
 def only_a_hint(connection):
     connection.request()
     connection.sock.sendall(b"HTTP/1.1 103 Early Hints\r\nLink: </x>\r\n\r\n")
-    connection.request()  # of the next call, if it comes over the same connection
+    # Keep the connection open until the client closes it or sends another request.
+    connection.request()
 
 
 def reset_in_the_body(connection):
@@ -336,7 +342,7 @@ def reset_in_the_body(connection):
         raw(b"SSH-2.0-OpenSSH_9.9\r\n"),
     ],
 )
-def test_without_a_whole_answer_the_outcome_is_unknown_and_nothing_is_sent_again(connect, fault):
+def test_incomplete_or_malformed_response_raises_outcome_unknown_without_retry(connect, fault):
     transport, server = connect(fault, answer_all)
     assert type(failure(transport)) is OutcomeUnknown
     assert len(server.connections) == 1
@@ -345,7 +351,7 @@ def test_without_a_whole_answer_the_outcome_is_unknown_and_nothing_is_sent_again
 
 
 def drip(head, rest):
-    """Answers with `head` at once and then byte by byte."""
+    """Return a handler that sends `head` at once, and then `rest` slowly, byte by byte."""
 
     def handler(connection):
         connection.request()
@@ -364,7 +370,7 @@ def drip(head, rest):
         drip(CHUNKED, b"1\r\nx\r\n" * 50),
     ],
 )
-def test_the_deadline_is_that_of_the_whole_call(connect, slow):
+def test_timeout_covers_whole_call_when_response_arrives_slowly(connect, slow):
     transport, server = connect(slow, answer_all)
     began = time.monotonic()
     error = failure(transport, timeout=0.4)
@@ -375,7 +381,7 @@ def test_the_deadline_is_that_of_the_whole_call(connect, slow):
     assert len(server.connections) == 2
 
 
-def test_a_server_that_does_not_read_is_left_at_the_deadline(connect, monkeypatch):
+def test_send_times_out_when_server_does_not_read_request(connect, monkeypatch):
     body = b"x" * 50_000_000
     # Compressing would use up the deadline, and leave too little to fill the socket's buffers.
     monkeypatch.setattr("lldap.transport.COMPRESSED_ABOVE", len(body))
@@ -386,19 +392,20 @@ def test_a_server_that_does_not_read_is_left_at_the_deadline(connect, monkeypatc
     assert time.monotonic() - began < 2.0
 
 
-# Who may stop a call
+# The before_send hook
 
 
-def test_before_send_is_told_what_is_left_of_the_call(connect):
+def test_before_send_hook_receives_remaining_timeout(connect):
     told = []
     transport, server = connect(answer_all)
-    for _ in range(2):  # the second time over a connection that stands
+    # The second request reuses the open connection, and must call the hook too.
+    for _ in range(2):
         send(transport, before_send=told.append)
     assert len(told) == len(server.requests) == 2
     assert all(0 < seconds < 5 for seconds in told)
 
 
-def test_a_call_that_is_stopped_never_gets_to_lldap(connect):
+def test_request_is_not_sent_when_before_send_hook_raises(connect):
     class StoppedError(Exception):
         pass
 

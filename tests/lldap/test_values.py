@@ -1,4 +1,4 @@
-"""Values by type: what lldap takes, and which are the same; the sandbox's lldap agrees."""
+"""Tests that attribute values are parsed and compared by type, as lldap and the sandbox do."""
 
 import base64
 import string
@@ -27,7 +27,7 @@ ALL = (STRING, INTEGER, DATE, PHOTO, STRINGS, INTEGERS, DATES, PHOTOS)
 JPEG = base64.b64encode(b"\xff\xd8\xff\xe0 and so on").decode()
 
 
-# What lldap makes of a text was seen on a real one.
+# The expected values below were observed on a real lldap server.
 
 
 @pytest.mark.parametrize(
@@ -45,7 +45,7 @@ JPEG = base64.b64encode(b"\xff\xd8\xff\xe0 and so on").decode()
         ("2024-01-01T00:00:00+23:59", "2023-12-31T00:01:00+00:00"),
     ],
 )
-def test_dates_are_read_back_in_utc_and_are_the_same(text, live):
+def test_date_equals_utc_form_that_lldap_returns(text, live):
     assert equal(DATE, [text], [live])
     assert canonical([text], "DATE_TIME", is_list=False) == [live]
 
@@ -68,7 +68,7 @@ def test_dates_are_read_back_in_utc_and_are_the_same(text, live):
         "2024-05-01_12:00:00Z",
     ],
 )
-def test_what_is_no_date_with_time_and_zone_is_invalid(text):
+def test_parse_rejects_date_that_is_not_valid_rfc_3339(text):
     with pytest.raises(InvalidValue, match="attribute hired: ") as caught:
         parse(DATE, [text])
     assert caught.value.attribute == "hired"
@@ -77,7 +77,7 @@ def test_what_is_no_date_with_time_and_zone_is_invalid(text):
 
 
 @pytest.mark.parametrize("text", ["9999-12-31T23:59:59-00:01", "0001-01-01T00:00:00+00:01"])
-def test_a_date_outside_of_the_years_1_to_9999_is_invalid(text):
+def test_parse_rejects_date_outside_years_1_to_9999(text):
     with pytest.raises(InvalidValue, match="years 1 to 9999"):
         parse(DATE, [text])
 
@@ -93,7 +93,7 @@ def test_a_date_outside_of_the_years_1_to_9999_is_invalid(text):
         ("0" * 5000 + "7", "7"),
     ],
 )
-def test_integers_are_read_back_as_they_are_printed_and_are_the_same(text, live):
+def test_integer_equals_normalized_form_that_lldap_returns(text, live):
     assert equal(INTEGER, [text], [live])
     assert canonical([text], "INTEGER", is_list=False) == [live]
 
@@ -112,7 +112,7 @@ def test_integers_are_read_back_as_they_are_printed_and_are_the_same(text, live)
         "\N{SUPERSCRIPT TWO}",
     ],
 )
-def test_what_is_no_signed_64_bit_number_is_invalid(text):
+def test_parse_rejects_value_that_is_not_signed_64_bit_integer(text):
     with pytest.raises(InvalidValue, match="attribute age: ") as caught:
         parse(INTEGER, [text])
     assert caught.value.attribute == "age"
@@ -122,14 +122,14 @@ def test_what_is_no_signed_64_bit_number_is_invalid(text):
 
 
 @pytest.mark.parametrize("schema", ALL, ids=lambda schema: schema.name)
-def test_one_empty_string_means_unset(schema):
+def test_single_empty_string_is_treated_as_unset_attribute(schema):
     assert parse(schema, [""]) is None
     assert equal(schema, [""], None)
     assert equal(schema, None, [""])
     assert equal(schema, [""], [""])
 
 
-def test_an_unset_attribute_is_no_value():
+def test_unset_attribute_differs_from_attribute_with_value():
     assert equal(STRING, None, None)
     assert not equal(STRING, None, ["x"])
     assert not equal(STRING, ["x"], None)
@@ -138,12 +138,12 @@ def test_an_unset_attribute_is_no_value():
 
 @pytest.mark.parametrize("schema", [STRING, INTEGER, DATE, PHOTO], ids=lambda schema: schema.name)
 @pytest.mark.parametrize("values", [[], ["1", "1"]], ids=len)
-def test_a_single_value_must_be_exactly_one(schema, values):
+def test_single_valued_attribute_rejects_zero_or_two_values(schema, values):
     with pytest.raises(InvalidValue, match=f"exactly one value, not {len(values)}"):
         parse(schema, values)
 
 
-def test_lists_keep_order_and_duplicates_and_may_be_empty():
+def test_list_attribute_keeps_order_and_duplicates_and_may_be_empty():
     assert parse(STRINGS, ["b", "a", "a"]) == ("b", "a", "a")
     assert parse(STRINGS, []) == ()
     assert parse(STRINGS, ["", ""]) == ("", "")
@@ -154,29 +154,30 @@ def test_lists_keep_order_and_duplicates_and_may_be_empty():
     assert equal(INTEGERS, ["01", "+2"], ["1", "2"])
 
 
-def test_photos_are_base64_of_something_that_begins_like_a_jpeg():
+def test_parse_decodes_base64_photo_with_jpeg_header():
     assert parse(PHOTO, [JPEG]) == (base64.b64decode(JPEG),)
-    assert parse(PHOTOS, [JPEG, ""]) == (base64.b64decode(JPEG), b"")  # lldap's empty photo
+    # lldap accepts an empty string as an empty photo.
+    assert parse(PHOTOS, [JPEG, ""]) == (base64.b64decode(JPEG), b"")
 
 
 @pytest.mark.parametrize(
     "text",
     [
         "***",
-        "aGVsbG8=",  # no JPEG
+        "aGVsbG8=",  # This is valid base64, but not a JPEG.
         JPEG.rstrip("="),
         JPEG + "\n",
         " " + JPEG,
-        "/9j/" + "AB==",  # bits are left over
+        "/9j/" + "AB==",  # The unused bits of the last base64 character are not zero.
         "_9j_",
     ],
 )
-def test_what_is_no_photo_is_invalid(text):
+def test_parse_rejects_photo_that_is_not_strict_base64_of_jpeg(text):
     with pytest.raises(InvalidValue, match="attribute photo: "):
         parse(PHOTO, [text])
 
 
-def test_a_value_that_is_none_of_the_type_is_another_if_live_and_an_error_if_wanted():
+def test_equal_is_false_for_invalid_live_value_and_raises_for_invalid_desired_value():
     assert not equal(INTEGER, ["5"], ["five"])
     assert not equal(DATE, ["2024-05-01T12:00:00Z"], ["1", "2"])
     assert not equal(DATE, ["2016-12-31T23:59:60Z"], ["2016-12-31T23:59:59+00:00"])
@@ -185,7 +186,7 @@ def test_a_value_that_is_none_of_the_type_is_another_if_live_and_an_error_if_wan
             equal(INTEGER, ["five"], live)
 
 
-def test_a_digest_is_equal_to_the_value_that_it_was_made_of():
+def test_digest_equals_only_its_original_value():
     long = "x" * 600
     digest = Digest.of(long)
     assert equal(STRINGS, ["a", long], ["a", digest])
@@ -196,10 +197,10 @@ def test_a_digest_is_equal_to_the_value_that_it_was_made_of():
     assert not equal(STRING, [str(digest)], [digest])
 
 
-# What the recordings show: each written value and what was read back.
+# These tests use requests and responses that were recorded from a real lldap.
 
 
-def test_what_was_recorded_is_equal():
+def test_written_values_equal_values_read_back_in_lldap_recording():
     read = exchange("alice after 2").answered["data"]["user"]["attributes"]
     live = {attribute["name"]: attribute["value"] for attribute in read}
     assert equal(INTEGER, ["-007"], live["age"])
@@ -213,7 +214,7 @@ def test_what_was_recorded_is_equal():
 
 
 @pytest.mark.parametrize("schema", [INTEGER, DATE, PHOTO], ids=lambda schema: schema.name)
-def test_what_was_refused_is_refused_before_any_call(schema):
+def test_parse_rejects_values_that_real_lldap_rejected(schema):
     refused = {
         INTEGER: ["updateUser integer not a number", "updateUser integer overflow"],
         DATE: ["updateUser date bad"],
@@ -252,7 +253,7 @@ valid = st.one_of(
 
 
 @given(valid)
-def test_what_lldap_prints_is_the_value_that_was_written(case):
+def test_any_valid_value_equals_form_that_sandbox_lldap_returns(case):
     schema, values = case
     printed = canonical(values, schema.attribute_type.value, is_list=True)
     assert equal(schema, values, printed)
@@ -260,7 +261,7 @@ def test_what_lldap_prints_is_the_value_that_was_written(case):
 
 
 @given(st.sampled_from(ALL), st.lists(st.text()))
-def test_only_invalid_value_comes_out_and_it_names_the_attribute(schema, values):
+def test_parse_of_arbitrary_text_raises_only_invalid_value_naming_attribute(schema, values):
     try:
         parse(schema, values)
     except InvalidValue as error:

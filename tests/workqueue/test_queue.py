@@ -1,4 +1,4 @@
-"""What the model in test_stateful.py does not show: threads, times, memory and names."""
+"""Tests the work queue's back-off, metrics, memory use and behaviour with several threads."""
 
 import gc
 import math
@@ -20,15 +20,16 @@ SECONDS = 10.0
 # --- the back-off ----------------------------------------------------------------------------
 
 
-def test_G01_the_delay_doubles_up_to_the_cap_and_stays_there():
+def test_back_off_delay_doubles_after_each_failure_up_to_cap():
     limiter = ItemExponential()
     delays = [limiter.when("a") for _ in range(1_100)]
     assert delays[:16] == pytest.approx([0.005 * 2**n for n in range(16)])
     assert set(delays[16:]) == {300.0}
-    assert limiter.num_requeues("a") == 1_000  # it counts no further
+    # The failure count stops at 1,000, so that the exponent cannot overflow a float.
+    assert limiter.num_requeues("a") == 1_000
 
 
-def test_G02_forget_starts_over_and_leaves_nothing():
+def test_forget_resets_back_off_and_removes_failure_count():
     limiter = ItemExponential(base=1)
     assert [limiter.when(key) for key in ("a", "a", "b")] == [1, 2, 1]
     for key in ("a", "b", "never failed"):
@@ -38,27 +39,29 @@ def test_G02_forget_starts_over_and_leaves_nothing():
 
 
 @pytest.mark.parametrize(("base", "cap"), [(0, 1), (-1, 1), (2, 1), (1, math.inf), (math.nan, 1)])
-def test_a_back_off_without_sense_is_refused(base, cap):
+def test_back_off_rejects_invalid_base_or_cap(base, cap):
     with pytest.raises(ValueError, match="0 < base <= cap"):
         ItemExponential(base, cap)
 
 
-# --- what is told ----------------------------------------------------------------------------
+# --- metrics, errors and priorities ----------------------------------------------------------
 
 
 class Told:
-    """A provider that notes what it is told, for one queue."""
+    """A metrics provider that records the durations reported by one queue."""
 
     def __init__(self):
         self.queued, self.worked = [], []
 
     def register(self, name, stats):
-        assert (name, stats()) == ("users", QueueStats({}, 0, 0, 0.0, 0.0))  # a scrape at once
+        # A metrics scrape may call `stats` as soon as the queue is registered.
+        assert (name, stats()) == ("users", QueueStats({}, 0, 0, 0.0, 0.0))
         self.stats = stats
         return self
 
     def queue_duration(self, seconds):
-        self.stats()  # would hang under the lock
+        # This call would deadlock if the queue held its lock while reporting the duration.
+        self.stats()
         self.queued.append(seconds)
 
     def work_duration(self, seconds):
@@ -75,7 +78,7 @@ def new_queue(clock, **options):
     return RateLimitingQueue(clock=clock, limiter=ItemExponential(base=0.5, cap=4.0), **options)
 
 
-def test_durations_have_the_meaning_that_client_go_gives_them(clock):
+def test_queue_and_work_duration_metrics_are_measured_as_in_client_go(clock):
     told = Told()
     queue = new_queue(clock, name="users", metrics=told)
     queue.add("a")
@@ -92,19 +95,20 @@ def test_durations_have_the_meaning_that_client_go_gives_them(clock):
     queue.add_after("late", 10)
     queue.add_after("later", 10)
     clock.advance(14)
-    queue.add("late")  # due since 4 s, but nobody has looked yet
+    # "late" became due 4 s ago. Its queue duration must count from then, not from this add.
+    queue.add("late")
     assert [queue.try_get().key, queue.try_get().key] == ["late", "later"]
     assert told.queued == [3, 4, 4, 4]
     assert told.worked == [4]
 
 
-def test_done_without_a_get_names_queue_and_key(clock):
+def test_done_without_get_raises_error_naming_queue_and_key(clock):
     with pytest.raises(NotProcessing, match=r"'users'.*'team/alice'.*exactly once"):
         new_queue(clock, name="users").done("team/alice")
 
 
 @pytest.mark.parametrize("seconds", [-math.inf, math.nan, 0])
-def test_no_delay_means_now_and_an_endless_one_can_be_waited_for(clock, seconds):
+def test_add_after_adds_immediately_without_positive_delay_and_caps_infinite_delay(clock, seconds):
     queue = new_queue(clock)
     queue.add_after("a", seconds, 3)
     assert queue.try_get() == Item("a", 3)
@@ -112,7 +116,7 @@ def test_no_delay_means_now_and_an_endless_one_can_be_waited_for(clock, seconds)
     assert 1e8 < queue.next_due() < threading.TIMEOUT_MAX
 
 
-def test_a_key_that_comes_back_with_a_lower_priority_waits_for_higher_ones(clock):
+def test_finished_key_does_not_keep_old_priority_when_added_again(clock):
     queue = new_queue(clock)
     queue.add("a", 7)
     queue.done(queue.try_get().key)
@@ -125,12 +129,13 @@ def test_a_key_that_comes_back_with_a_lower_priority_waits_for_higher_ones(clock
 
 
 class Key:
-    """A key whose end can be seen."""
+    """A key that supports weak references, so a test can see when it is garbage-collected."""
 
 
-def test_G05_keys_that_are_done_do_not_pile_up(clock):
+def test_queue_keeps_no_reference_to_finished_keys(clock):
     queue = new_queue(clock)
-    queue.add_after("first", 0.5)  # delays that were replaced stand behind it
+    # This key stays first in line, so the replaced delays of other keys never reach the front.
+    queue.add_after("first", 0.5)
     gone = []
     for number in range(1000):
         key = Key()
@@ -166,7 +171,7 @@ def eventually(holds):
 
 @pytest.fixture
 def start():
-    """Run something in a thread; the interpreter switches between them as often as it can."""
+    """Provide a function that starts a thread, and switch threads very often to expose races."""
     before = sys.getswitchinterval()
     sys.setswitchinterval(1e-6)
     yield _start
@@ -186,7 +191,7 @@ def _start(work, *arguments):
     return result
 
 
-def test_a_blocked_get_ends_with_an_add_a_done_a_due_time_its_own_time_or_the_queue(clock, start):
+def test_blocked_get_wakes_on_add_done_elapsed_delay_timeout_or_shutdown(clock, start):
     queue = new_queue(clock)
 
     def blocked(timeout=None):
@@ -214,7 +219,7 @@ def test_a_blocked_get_ends_with_an_add_a_done_a_due_time_its_own_time_or_the_qu
         got.result(SECONDS)
 
 
-def test_a_key_that_comes_between_the_look_and_the_wait_is_not_slept_over(clock, monkeypatch):
+def test_get_returns_key_added_between_empty_check_and_wait(clock, monkeypatch):
     queue = new_queue(clock)
 
     def looks_too_early():
@@ -225,7 +230,7 @@ def test_a_key_that_comes_between_the_look_and_the_wait_is_not_slept_over(clock,
     assert queue.get(0) == Item("a", 0)
 
 
-def test_a_delay_reaches_a_getter_though_another_one_gives_up_before(start):
+def test_delayed_key_reaches_second_blocked_get_after_first_get_times_out(start):
     queue = new_queue(SystemClock())
     got = []
     for waiting, timeout in enumerate((0.2, None)):
@@ -247,7 +252,7 @@ def work(queue, run):
         queue.done(item.key)
 
 
-def test_G03_no_key_is_with_two_workers_and_the_last_add_gets_its_run(start):
+def test_concurrent_workers_never_share_a_key_or_miss_its_last_add(start):
     queue = new_queue(SystemClock())
     wanted, seen, busy = [0] * 20, [0] * 20, [threading.Lock() for _ in range(20)]
 
@@ -261,7 +266,8 @@ def test_G03_no_key_is_with_two_workers_and_the_last_add_gets_its_run(start):
         rng = random.Random(seed)
         for _ in range(100):
             key = rng.randrange(20)
-            wanted[key] = time.perf_counter()  # only grows, whichever thread writes last
+            # The timestamp identifies this add. A worker must later see the last value written.
+            wanted[key] = time.perf_counter()
             add = rng.choice(
                 [queue.add, queue.add_rate_limited, lambda k: queue.add_after(k, 0.01)]
             )
@@ -277,7 +283,7 @@ def test_G03_no_key_is_with_two_workers_and_the_last_add_gets_its_run(start):
     assert seen == wanted
 
 
-def test_G04_a_shutdown_at_any_instant_lets_all_threads_go(start):
+def test_shutdown_at_any_moment_lets_all_workers_and_producers_finish(start):
     def produce(queue):
         for key in range(200):
             queue.add(key % 17)
@@ -295,7 +301,7 @@ def test_G04_a_shutdown_at_any_instant_lets_all_threads_go(start):
 
 
 @pytest.mark.parametrize("end", ["done", "timeout", "shut_down"])
-def test_a_drain_waits_for_queued_keys_and_those_of_workers(clock, start, end):
+def test_shut_down_with_drain_waits_for_queued_and_in_progress_keys(clock, start, end):
     queue = new_queue(clock)
     queue.add("a")
     queue.try_get()
@@ -319,7 +325,7 @@ def test_a_drain_waits_for_queued_keys_and_those_of_workers(clock, start, end):
 
 
 @pytest.mark.parametrize(("on_rise", "expected"), [(True, 2), (False, 1)])
-def test_whether_a_rising_priority_wakes_is_a_choice(clock, on_rise, expected):
+def test_raising_priority_calls_wake_callback_only_with_wake_on_rise(clock, on_rise, expected):
     wakes = []
     queue = new_queue(clock, wake=lambda: wakes.append(1), wake_on_rise=on_rise)
     queue.add("a")

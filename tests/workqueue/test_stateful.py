@@ -1,4 +1,4 @@
-"""Any sequence of calls, against a model that is too simple to be wrong."""
+"""Compares the work queue with a simple reference model under random sequences of calls."""
 
 from dataclasses import dataclass, field
 
@@ -12,18 +12,21 @@ from workqueue import Item, ItemExponential, NotProcessing, RateLimitingQueue, S
 
 KEYS = st.sampled_from("abcd")
 PRIORITIES = st.sampled_from([-100, 0, 0, 7])
-# Sums of them are exact, so that model and queue agree on what is due.
+# These floats add up without rounding, so the model and the queue compute the same due times.
 SECONDS = st.sampled_from([-1.0, 0.0, 0.5, 1.0, 2.0, 64.0])
 
 
 @dataclass
 class Model:
-    """Lists, searched from end to end."""
+    """A reference implementation of the queue that uses plain lists and linear search."""
 
     now: float = 0.0
-    ready: list[Item[str]] = field(default_factory=list)  # as they became ready
-    delayed: list[tuple[float, Item[str]]] = field(default_factory=list)  # as they were asked for
-    readded: dict[str, int] = field(default_factory=dict)  # added while in process: priority
+    # The items that a worker can take, in the order in which they became ready.
+    ready: list[Item[str]] = field(default_factory=list)
+    # The delayed items with their due times, in the order in which they were scheduled.
+    delayed: list[tuple[float, Item[str]]] = field(default_factory=list)
+    # The priority of each key that was added again while a worker was processing it.
+    readded: dict[str, int] = field(default_factory=dict)
     processing: set[str] = field(default_factory=set)
     closed: bool = False
     wakes: int = 0
@@ -78,7 +81,8 @@ class Model:
     def take(self):
         if not self.ready:
             return None
-        item = max(self.ready, key=lambda item: item.priority)  # the first of the highest
+        # Among items of equal priority, `max` returns the item that became ready first.
+        item = max(self.ready, key=lambda item: item.priority)
         self.ready.remove(item)
         self.processing.add(item.key)
         return item
@@ -98,16 +102,17 @@ class Model:
 
 
 class QueueMachine(RuleBasedStateMachine):
-    """Invariants of a rate-limiting queue under any calls in any order.
+    """Checks the invariants of a rate-limiting queue under random sequences of calls.
 
-    - A key is never with two workers.
-    - Nothing is lost: after each add the key runs again, after the add; at the latest when the
-      delay that was asked for is over and the workers get to it (delayed keys end at shutdown).
-    - Of several delays of a key the earlier wins, and no delayed key comes before its time.
-    - The highest priority comes first, first in first out within it.
-    - The depth is never negative and is what the model has.
-    - After the end nothing comes any more.
-    - Each `wake` announces a key that became ready or rose, or a next due time that moved forward.
+    - Two workers never process the same key at the same time.
+    - After each add, the key is processed again. It becomes ready at the latest when the requested
+      delay has passed. Only a shutdown drops delayed keys.
+    - If a key is delayed several times, the earliest due time applies. No delay ends early.
+    - Keys are returned by priority, and first in, first out within a priority.
+    - The depth metric matches the model.
+    - Keys that are added after the shutdown are ignored.
+    - `wake` is called when a key becomes ready, when a ready key's priority rises, and when the
+      next due time becomes earlier.
     """
 
     def __init__(self):
@@ -119,7 +124,8 @@ class QueueMachine(RuleBasedStateMachine):
         self.model = Model()
         self.failures = {}
         self.held = set()
-        self.owed = {}  # a run must start: not later than this, if anyone asks
+        # This maps each key that must still be processed to the time by which it must be ready.
+        self.owed = {}
 
     def woken(self):
         self.wakes += 1
@@ -237,7 +243,7 @@ class QueueMachine(RuleBasedStateMachine):
         assert all(waiting[key] <= latest for key, latest in self.owed.items())
 
     def teardown(self):
-        """Workers that go on come to an end, and every owed run has happened by then."""
+        """Drain the queue, and check that every added key was processed and the queue is idle."""
         for key in sorted(self.held):
             self.held.remove(key)
             self.queue.done(key)
