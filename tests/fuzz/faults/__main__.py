@@ -1,4 +1,4 @@
-"""`make faults`: every enumerated plan, or one that is given; prints one table."""
+"""Run the enumerated fault plans and print a summary, or run one saved plan (`make faults`)."""
 
 import argparse
 import logging
@@ -15,7 +15,7 @@ from tests.fuzz.faults.workloads import REGISTRY
 
 
 def main():
-    """Run what the command line asks for; 1 if a plan failed."""
+    """Run the selected plans, and return 1 if a plan or the steady-state check fails, else 0."""
     given = _arguments()
     if given.plan:
         outcome = run(Plan.load(given.plan))
@@ -29,7 +29,8 @@ def main():
         if given.save:
             failed.save(given.save)
     print(campaign.table(minutes=(time.monotonic() - begun) / 60))
-    logging.lastResort.setLevel(logging.ERROR)  # members of paused users warn that they wait
+    # Hide the warnings from LldapMemberships that wait for a paused LldapUser.
+    logging.lastResort.setLevel(logging.ERROR)
     rest = at_rest(given.objects) if given.objects else None
     if rest is not None:
         print(rest)

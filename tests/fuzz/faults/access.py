@@ -1,4 +1,8 @@
-"""Who may join or leave a group, by docs/reference/access.md and without controller.access."""
+"""Checks whether the operator may add an account to a group or remove it from a group.
+
+The rules follow docs/reference/access.md. They do not use the operator's own implementation, so
+that a bug there is not repeated in the check.
+"""
 
 from controller.ownership.ownerattribute import OwnerAttribute
 from lldap.names import BUILT_IN_GROUPS, group_key, user_key
@@ -16,7 +20,11 @@ USER, GROUP, MEMBERSHIP = "LldapUser", "LldapGroup", "LldapMembership"
 
 
 class Access:
-    """What `objects` say about one account of lldap. Groups are given by their ids."""
+    """The group memberships that the Kubernetes `objects` allow for one lldap account.
+
+    Each `against_*` method yields the reasons why a write is forbidden, and yields nothing if the
+    write is allowed. A `group` argument is the id of a group in lldap.
+    """
 
     def __init__(self, stores, objects, user_id):
         self._stores = stores
@@ -52,7 +60,11 @@ class Access:
             yield from self._against_revoking(group, grant)
 
     def against_recording(self, new, found):
-        """`new` are about to be written. What the pass `found` may stay, if erasing it failed."""
+        """Yield the reasons why `new` must not be written as the account's record of grants.
+
+        `found` holds the grants that the current reconcile found in lldap. Those grants may be
+        written again, because an attempt to erase them may have failed.
+        """
         granted = {group for group, each in self._grants.items() if each.source != "session"}
         for group in new.keys() - granted:
             is_note = new[group].source == "session" and self._name(group) in BUILT_IN_GROUPS
@@ -63,7 +75,10 @@ class Access:
                 yield f"it is forgotten before the account has left group {group}"
 
     def rights_are_open_to(self, namespace):
-        """Whether each of its built-in groups lets the namespace in, or did when it joined."""
+        """Return whether each built-in group of the account allows `namespace`.
+
+        A group also counts if the account's membership was granted from that namespace earlier.
+        """
         return all(
             _allows(self._group_owner(group), namespace)
             or (group in self._grants and self._grants[group].namespace == namespace)
@@ -72,7 +87,10 @@ class Access:
         )
 
     def _against_revoking(self, group, grant):
-        """Renaming a group takes nobody out, nor does deleting its object or pausing."""
+        """Yield the reasons why the operator must not revoke `grant`.
+
+        Renaming a group, deleting its LldapGroup or pausing an object does not justify a removal.
+        """
         if grant.source == "include":
             owner = self._group_owner(group)
             if not (owner and active(owner)):
@@ -80,7 +98,8 @@ class Access:
             return
         other = self._stores.group_named(grant.name)
         if other and other[0] != group:
-            return  # the name means another group now
+            # The name in the grant now belongs to another group, so the removal is allowed.
+            return
         if grant.source == "groups":
             if not (self.user and active(self.user)) or self._names(grant.name, group):
                 yield "spec.groups has not taken it away"
@@ -88,7 +107,11 @@ class Access:
             yield "no LldapMembership has taken it away"
 
     def _asking(self, group, above=(), *, leaving=False):
-        """The objects that ask for the group. A name keeps a member until it is denied."""
+        """Yield the objects that ask for the account to be a member of `group`.
+
+        With `leaving`, a name in spec.groups counts even without a generated LldapMembership,
+        unless the API server has refused to create an LldapMembership in this run.
+        """
         owner, user = self._group_owner(group), self.user
         if owner is None or group in above:
             return
@@ -114,7 +137,11 @@ class Access:
         return by_hand or any(self._asking(group, above))
 
     def _names(self, name, group):
-        """Whether spec.groups counts for it: see the table of deletions."""
+        """Return whether the LldapUser's spec.groups asks for the group `name`.
+
+        An LldapUser that is deleted without Retain no longer asks for a group that the operator
+        gave to the account. See the table of deletions in docs/reference/access.md.
+        """
         spec, grant = self.user["spec"], self._grants.get(group)
         gives_back = deleting(self.user) and spec.get("deletionPolicy") != "Retain"
         if gives_back and (grant is None or grant.given):
@@ -122,7 +149,11 @@ class Access:
         return group_key(name) in map(group_key, spec.get("groups", ()))
 
     def _is_admitted(self, name, *, again):
-        """When a written membership ends, the name has to be admitted `again`."""
+        """Return whether the API server ever admitted an LldapMembership for the group `name`.
+
+        With `again`, only a generated LldapMembership counts, because the name in spec.groups has
+        to pass admission itself when an explicit LldapMembership ends.
+        """
         found = (each for each in self._stores.ever(MEMBERSHIP) if self._is_for(each, name))
         return any(made_for_groups(each) or not again for each in found)
 

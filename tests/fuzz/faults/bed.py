@@ -1,4 +1,4 @@
-"""The deterministic bed: the shipped operator over two embedded stores, faults at every call."""
+"""A deterministic test bed that can inject a fault into any call of the real operator."""
 
 from contextlib import suppress
 
@@ -13,20 +13,23 @@ from tests.support.directory import Directory
 from tests.support.lldap_session import log_in
 
 _UNTOLD = frozenset({"drop", "hold", "stale"})
-GONE_SECONDS = 1500.0  # how long people wait at most for a deletion
-RESTART_SECONDS = 1.0  # until a crashed operator is there again
+# The longest time that a workload waits for a change, such as the end of a deletion.
+GONE_SECONDS = 1500.0
+# The time between a crash of the operator and its restart.
+RESTART_SECONDS = 1.0
 GROUP_SUFFIX = ".lldap-operator.lukidoescode.com"
 OLD, NEW = "generated before", "generated anew"
 
-# Time is let pass in small steps while things happen fast, in large ones later.
+# Each pair is (limit, step) in seconds. `work` advances the clock by `step` until `limit` has
+# elapsed. The first steps are small, because most of the operator's work happens early.
 PACE = ((15.0, 1.0), (60.0, 5.0), (float("inf"), 30.0))
 QUIET_PACE = ((float("inf"), 60.0),)
 
 
 class FaultBed(Bed):
-    """A Bed whose operator meets the faults of a plan once the run is armed. One thread.
+    """A single-threaded `Bed` that injects faults after `injector.arm` has been called.
 
-    What is not safe ends up in `safety.violations`.
+    The bed also checks the operator's writes, and lists unsafe writes in `safety.violations`.
     """
 
     def __init__(self, *, whole_seconds=False, **rules):
@@ -45,12 +48,12 @@ class FaultBed(Bed):
         self.lldap.hooks.append(self._watched)
 
     def _watched(self, call, forward):
-        """Whatever of the operator is carried out is looked at."""
+        """Forward a call to lldap, and run the safety checks if the operator made the call."""
         ours = call.caller == self.caller
         return self.safety.judge_call(call, forward) if ours else forward(call)
 
     def operators_transport(self):
-        """See Bed."""
+        """Return a transport to the API server that injects faults and checks writes."""
         transport = FaultyApiTransport(
             self.api,
             self.injector,
@@ -62,10 +65,11 @@ class FaultBed(Bed):
         return transport
 
     def _judge_write(self, call, status):
-        self.safety.judge_write(call, status)  # it is made after the first operator
+        # Look up `self.safety` at each call, because it is created after the first transport.
+        self.safety.judge_write(call, status)
 
     def start(self, **options):
-        """See Bed."""
+        """Start a new operator, and attach the safety checks to its reconcilers."""
         self.injector.crashing = False
         self._patience = self.clock.monotonic() + PATIENCE_SECONDS
         operator = super().start(new_password=self._new_password, **options)
@@ -74,21 +78,28 @@ class FaultBed(Bed):
         return operator
 
     def _new_password(self):
-        """Each is another. An end state leaves the number out: a lost one does no harm."""
+        """Return a unique password that shows whether it was generated before `injector.arm`.
+
+        End states are compared without the serial number, because a fault may make the operator
+        discard a password and generate another, which does no harm.
+        """
         self._generated += 1
         return f"{NEW if self.injector.points.armed else OLD} #{self._generated}"
 
     def log_in(self, user):
-        """The person opens a session, with whichever password works."""
+        """Open an lldap session for `user` with the account's current password."""
         self.settle()
         self.sessions[user] = log_in(self.lldap, user, self.safety.stores.password_of(user))
 
     def expect(self, user, **facts):
-        """What is so in the end, by the manual; the names are those of endstate.access."""
+        """Record the access that `user` must have at the end of the run without faults.
+
+        `facts` uses the keys that `endstate.access` returns. Take the values from the manual.
+        """
         self.expected[user] = facts
 
     def told(self):
-        """All objects as the operator's informers have them."""
+        """Return all objects in the operator's informer caches, which may be out of date."""
         return [
             {**obj, "kind": kind.kind}
             for kind in KINDS
@@ -97,24 +108,28 @@ class FaultBed(Bed):
 
     @property
     def watches_are_behind(self):
-        """Whether events have not come, or come late."""
+        """Whether an injected fault has dropped or delayed a watch event in this run."""
         return any(fault.do in _UNTOLD and fault.late for fault in self.injector.hit)
 
     def is_untold(self, kind, obj):
-        """Whether the one event that told of it was dropped, and no list has come since.
+        """Return whether the operator has not seen `obj` because its ADDED event was dropped.
 
-        What a watch holds back comes in its order: who is told of a deletion knows all that is
-        older. So this is about a watch that leaves an event out, as no API server does.
+        A delayed event does not count. A watch delivers events in order, so an operator that has
+        seen a deletion has also seen all older events of that watch. A dropped event breaks this
+        guarantee, which a real API server never does.
         """
         event = f"event {kind.plural} ADDED {key_of(obj)}#"
         dropped = any(f.do == "drop" and f.at.startswith(event) for f in self.injector.hit)
         lister = self.operator.informers[kind.kind].lister
         return dropped and lister.get(*key_of(obj).split("/")) is None
 
-    # --- work ------------------------------------------------------------------------------
+    # --- Running the operator --------------------------------------------------------------
 
     def step(self):
-        """See Bed; a crash is survived, and what was late lands."""
+        """Carry out the delayed calls that are due, then run one round of the operator.
+
+        If an injected crash ends the operator, start a new operator.
+        """
         self._land()
         try:
             return super().step()
@@ -125,7 +140,11 @@ class FaultBed(Bed):
             return True
 
     def has_looked(self):
-        """As the manager does: a kind that cannot be had does not hold up the others for long."""
+        """Return whether the workers may start to reconcile.
+
+        Like the real manager, wait at most PATIENCE_SECONDS for a kind whose CRD or RBAC permission
+        is missing.
+        """
         if self._only_watching:
             return False
         if self.operator.has_synced():
@@ -136,13 +155,16 @@ class FaultBed(Bed):
         )
 
     def deliver_events(self):
-        """Let the watches catch up before the next pass: a round reads one event of each."""
+        """Deliver the pending watch events without running any reconcile.
+
+        A normal `step` reads only one event from each watch before it reconciles.
+        """
         self._only_watching = True
         self.settle()
         self._only_watching = False
 
     def work(self, seconds, until=lambda: False, pace=PACE):
-        """Let time pass until it is so; how long that took."""
+        """Run the operator for `seconds`, or until `until()` is true, and return the time taken."""
         begun = self.clock.monotonic()
         self.settle()
         while not until() and (passed := self.clock.monotonic() - begun) < seconds:
@@ -152,12 +174,12 @@ class FaultBed(Bed):
         return self.clock.monotonic() - begun
 
     def apply(self, kind, name, spec, namespace="", **metadata):
-        """See Bed; people who make something anew wait until the old one is gone."""
+        """Apply an object, after waiting for a pending deletion of the same name to finish."""
         self.wait_until_gone(kind, name, namespace)
         return super().apply(kind, name, spec, namespace, **metadata)
 
     def wait_until_gone(self, kind, name, namespace=""):
-        """Let time pass while the object is being deleted."""
+        """Run the operator while the object is being deleted, for at most GONE_SECONDS."""
         key = f"{namespace or self.home}/{name}"
 
         def is_free():
@@ -168,15 +190,20 @@ class FaultBed(Bed):
             self.work(GONE_SECONDS, until=is_free)
 
     def wait_until_ready(self, kind, name):
-        """Let time pass until it is Ready. An object that is deleted unseen leaves no trace."""
+        """Run the operator until the object is Ready, for at most GONE_SECONDS.
+
+        Workloads call this before a deletion. Otherwise a fault could make the operator miss the
+        object entirely, and the run would reach a different end state.
+        """
         self.work(GONE_SECONDS, until=lambda: self.current(kind, name)[0] == "True")
 
-    # --- what a fault may need beside the call ---------------------------------------------
+    # --- Timeouts, delayed calls and stale lists for injected faults -----------------------
 
     def advance(self, seconds):
         self.clock.advance(seconds)
 
     def later(self, seconds, work):
+        """Schedule the call `work` to reach its server after `seconds`."""
         self._landings.append((self.clock.monotonic() + seconds, work))
 
     def _land(self):
@@ -189,11 +216,11 @@ class FaultBed(Bed):
 
     @property
     def landings_left(self):
-        """How many calls are still on their way."""
+        """The number of delayed calls that have not reached their server yet."""
         return len(self._landings)
 
     def _revision_before(self, path, back):
-        """The revision that the resource had before its last `back` changes."""
+        """Return the revision of the resource at `path` from before its last `back` changes."""
         plural = path.rpartition("/")[2]
         storage = plural if plural == "secrets" else plural + GROUP_SUFFIX
         changes = self.api.store.changes(storage, 0)[0]

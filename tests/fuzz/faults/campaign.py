@@ -1,4 +1,4 @@
-"""Many plans: runs them in copies of one prepared bed for each workload, and counts."""
+"""Runs many fault plans in parallel processes, and counts the failures."""
 
 import functools
 import multiprocessing
@@ -21,14 +21,14 @@ KEPT = Path(__file__).parent / "plans"
 
 @dataclass(frozen=True, slots=True)
 class Failed:
-    """A plan that did not end as it must."""
+    """A failed plan, with its group of faults and the report of its problems."""
 
     group: str
     plan: Plan
     report: str
 
     def save(self, folder):
-        """Write the plan's file, named after what it does."""
+        """Write the plan to a file in `folder` that is named after its workload and faults."""
         folder.mkdir(parents=True, exist_ok=True)
         name = re.sub(r"[^a-z0-9]+", "-", str(self.plan).lower()).strip("-")
         self.plan.save(folder / f"{name[:150]}.json")
@@ -36,7 +36,11 @@ class Failed:
 
 @dataclass(frozen=True, slots=True)
 class Batch:
-    """The plans of some groups for one workload, or every `every`-th of them."""
+    """A selection of one workload's plans, which one worker process runs.
+
+    Of the plans in the fault groups `groups`, the batch takes every `every`-th plan, starting at
+    the index `first`.
+    """
 
     workload: str
     groups: tuple[str, ...]
@@ -46,19 +50,20 @@ class Batch:
 
 @dataclass(slots=True)
 class Result:
-    """What came of a batch."""
+    """The number of plans that a batch ran in each group of faults, and the plans that failed."""
 
     tried: Counter[str] = field(default_factory=Counter)
     failed: list[Failed] = field(default_factory=list)
 
 
 def run_batch(batch):
-    """Run all of it, each plan in a copy of this process."""
+    """Prepare the batch's workload once, then run each plan in a forked child process."""
     result, plain = Result(), undisturbed(batch.workload)
     if not plain.good:
         result.failed.append(Failed("undisturbed", plain.plan, plain.report()))
     prepared = Prepared(batch.workload)
-    collect_rarely()  # Then all copies share what is there now.
+    # Keep the garbage collector away from existing objects, so that forks share their memory.
+    collect_rarely()
     every = [(group, plan) for group in batch.groups for plan in plans(batch.workload, group)]
     for group, plan in every[batch.first :: batch.every]:
         result.tried[group] += 1
@@ -73,9 +78,9 @@ def _report(plan, prepared):
 
 
 def _in_child(work):
-    """What `work` says in a copy of this process; a traceback if it fails.
+    """Call `work` in a forked child, and return its text, or its traceback if it raises.
 
-    Nothing that it does to this process's objects is left. The caller has one thread.
+    The fork keeps `work` from changing this process's objects. The caller must be single-threaded.
     """
     reading, writing = os.pipe()
     child = os.fork()
@@ -90,10 +95,13 @@ def _in_child(work):
 
 
 def _tell(writing, work):
-    """Never returns: what the parent registered to be done at its end is the parent's."""
+    """Write the result of `work` to the pipe `writing`, and end the child process.
+
+    `os._exit` skips the exit handlers that the child has inherited from its parent.
+    """
     try:
         said = work()
-    except BaseException:  # noqa: BLE001 - the parent is told
+    except BaseException:  # noqa: BLE001 - The traceback is sent to the parent.
         said = traceback.format_exc()
     with os.fdopen(writing, "w", encoding="utf-8") as out:
         out.write(said)
@@ -101,14 +109,18 @@ def _tell(writing, work):
 
 
 class Campaign:
-    """What was tried and what failed, by group."""
+    """A run of many plans, which counts the tried and failed plans in each group of faults."""
 
     def __init__(self, workloads, groups, every, offset):
-        """The offsets from 0 to `every` - 1 together cover each plan once."""
+        """Select every `every`-th plan of each workload, shifted by `offset`.
+
+        Campaigns with the offsets 0 to `every` - 1 together run each plan exactly once.
+        """
         self.tried = Counter()
         self.failed = Counter()
         self._groups = groups
-        # Each workload begins elsewhere, or a small sample would have only their first calls.
+        # Start each workload at a different index. Otherwise a small sample would inject faults
+        # only into the first call of each workload.
         starts = {each: random.Random(f"0 {each}").randrange(every) for each in workloads}
         self.batches = [
             Batch(workload, tuple(groups), every, (start + offset) % every)
@@ -116,7 +128,7 @@ class Campaign:
         ]
 
     def run(self, jobs):
-        """Run all; gives what fails as it comes."""
+        """Run all batches in `jobs` processes, and yield a batch's failures when it finishes."""
         with multiprocessing.get_context("spawn").Pool(jobs) as pool:
             for result in pool.imap_unordered(run_batch, self.batches):
                 self.tried += result.tried
@@ -124,7 +136,10 @@ class Campaign:
                 yield from result.failed
 
     def table(self, minutes):
-        """All of it in one table; CPU time says more on a machine that has other work as well."""
+        """Return the counts as a table, followed by the elapsed time and the CPU time.
+
+        CPU time is the more useful figure on a machine that is busy with other work.
+        """
         lines = [f"{'faults':12}{'tried':>8}{'survived':>10}{'failed':>8}"]
         for group in self._groups:
             tried, failed = self.tried[group], self.failed[group]

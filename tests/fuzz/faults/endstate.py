@@ -1,4 +1,4 @@
-"""The end of a run, field by field, with what differs from run to run told by its meaning."""
+"""Captures the state of lldap and Kubernetes in a form that can be compared between runs."""
 
 import base64
 import re
@@ -22,14 +22,17 @@ EndState = dict[str, Any]
 
 
 def end_state(bed):
-    """Everything in both stores that people can see."""
+    """Return the lldap entries, Kubernetes objects, Secrets and session privileges of `bed`."""
     meaning = _Meaning(bed)
     tokens = {f"token of {user}": session.rights() for user, session in bed.sessions.items()}
     return {**meaning.lldap(), **meaning.kubernetes(), **meaning.secrets(), **tokens}
 
 
 def access(state, user):
-    """What an end means for one person. `groups` is None without an account."""
+    """Return the groups, password, session privileges and Secrets of `user` in an end state.
+
+    `groups` is None if the account does not exist.
+    """
     account = state.get(f"lldap user {user}", {})
     secrets = {key: each for key, each in state.items() if key.startswith("Secret ")}
     return {
@@ -51,7 +54,7 @@ def _unnumbered(password):
 
 
 def differences(expected, found, path=""):
-    """Where two ends differ, in words."""
+    """Return one line of text for each field that differs between two end states."""
     different = []
     for key in sorted(expected.keys() | found.keys()):
         a, b, where = expected.get(key), found.get(key), f"{path}{key}"
@@ -63,7 +66,10 @@ def differences(expected, found, path=""):
 
 
 class _Meaning:
-    """Replaces uuids, uids, dates and hashes by what they stand for."""
+    """Describes the state of a bed without the values that differ from run to run.
+
+    Uuids, uids, dates and hashes are replaced with descriptions such as "uuid of user alice".
+    """
 
     def __init__(self, bed):
         self._stores = bed.safety.stores
@@ -96,7 +102,8 @@ class _Meaning:
             f"lldap {table.entity} attribute {name}": str(attribute)
             for table in (state.users, state.groups)
             for name, attribute in table.stored.items()
-            if name not in OPERATOR_ATTRIBUTES  # they are made when they may be needed soon
+            # The operator adds its own attributes on demand, so they can differ between runs.
+            if name not in OPERATOR_ATTRIBUTES
         }
         return {**users, **groups, **schema}
 
@@ -111,15 +118,18 @@ class _Meaning:
     def _row(self, row):
         columns = {k: v for k, v in row.columns.items() if k not in _DATES and k != "group_id"}
         attributes = {k: list(v) for k, v in row.attributes.items()}
-        # The grant of a deleted group means nothing, and goes with the next write of the record.
-        # status.passwordState says what the record means, unless a change is still under way.
+        # Compare the password record only if it shows an unfinished change. Otherwise
+        # status.passwordState, which is compared too, carries the same information.
         stage = attributes.pop(PASSWORD_ATTRIBUTE, [""])[0].partition(" ")[0]
         if stage in {"reset", "setting", "revoking"}:
             columns["unfinished password"] = stage
+        # Ignore the grants of deleted groups. They have no effect, and the operator drops them
+        # when it next writes the record of grants.
         recorded = reason_values(attributes.pop(GRANTS_ATTRIBUTE, ()))
         if living := [each for each in recorded if each.split()[2] in self._words]:
             attributes[GRANTS_ATTRIBUTE] = self._grants(living)
-        if note := attributes.get(FORMER_OWNER_ATTRIBUTE):  # The uid differs from run to run.
+        # Leave out the former owner's uid, which differs from run to run.
+        if note := attributes.get(FORMER_OWNER_ATTRIBUTE):
             attributes[FORMER_OWNER_ATTRIBUTE] = [each.split(" ")[:4] for each in note]
         if not attributes.get(MARK_ATTRIBUTE, ["invite"])[0].startswith("invite"):
             *rest, uid = attributes[MARK_ATTRIBUTE][0].split(" ")
@@ -127,7 +137,7 @@ class _Meaning:
         return {**columns, "attributes": attributes, "links": sorted(map(str, row.links))}
 
     def _grants(self, values, _obj=None):
-        """Ids of groups depend on the order in which they were created."""
+        """Return the grants without group ids, which depend on the order of creation."""
         told = []
         for value in reason_values(values):
             source, _id, uuid, *flags, by, uid, name = value.split(" ", 8)
@@ -162,14 +172,16 @@ class _Meaning:
             "owners": [self._words.get(o["uid"]) for o in metadata.get("ownerReferences", ())],
             "deleting": "deletionTimestamp" in metadata,
             "spec": obj.get("spec"),
-            # Like events, the undone changes tell of the way, which a fault alters.
+            # Leave out status.undoneChanges. It describes the run's history, which faults change.
             "status": {k: v for k, v in self._status(obj).items() if k != "undoneChanges"},
         }
 
     def _status(self, obj):
         status = obj.get("status") or {}
         told = {name: self._value(name, value, obj) for name, value in status.items()}
-        if told.get("grants") == [] and told["grantsSeal"]:  # The revision follows the path taken.
+        # Treat a signed but empty status.grants as absent. Whether the operator ever wrote the
+        # record of grants depends on the order of events.
+        if told.get("grants") == [] and told["grantsSeal"]:
             del told["grants"], told["grantsSeal"]
         generation = obj["metadata"].get("generation")
         told["observedGeneration"] = status.get("observedGeneration") == generation
@@ -239,4 +251,4 @@ _TOLD = {
     "passwordSecret": _Meaning._password_secret,
     "passwordModifiedDate": _Meaning._password_date,
 }
-"""The fields of a status that differ from run to run."""
+"""The status fields that differ from run to run, each with the method that normalizes it."""

@@ -1,4 +1,4 @@
-"""Every plan with one fault: each workload, each point, each thing that can go wrong there."""
+"""Lists the plans of a workload, by combining each call or watch event with each fault."""
 
 from itertools import product
 
@@ -7,10 +7,11 @@ from tests.fuzz.faults.points import WRITES, Category
 from tests.fuzz.faults.run import undisturbed
 
 GROUPS = ("crash", "ambiguous", "late", "stale", "event")
-"""What can go wrong, by its kind."""
+"""The names of the fault groups. `_MAKERS` has the function that lists each group's faults."""
 
 _UNKNOWN = ("refuse", "lose-request", "lose-answer", "timeout", "timeout-done")
-_UNREAD = ("refuse", "lose-answer", "timeout")  # whether a read was carried out says nothing
+# Reads need fewer faults than writes, because it does not matter whether a failed read was run.
+_UNREAD = ("refuse", "lose-answer", "timeout")
 _BODIES = ("half", "null", "empty")
 
 LLDAP_WRITE = (
@@ -47,26 +48,31 @@ DEEDS = {
     Category.WATCH: WATCH,
 }
 
-LANDING_SECONDS = (2.0, 40.0, 400.0)  # after the operator has looked, tried again, resynced
+# The delays of a late write. They are meant to make the write arrive after the operator's next
+# read, after its retry, and after a resync.
+LANDING_SECONDS = (2.0, 40.0, 400.0)
 HELD_SECONDS = (10.0, 100.0)
 PASTS = ((0.0, 1), (0.0, 3), (25.0, 1))
-"""How long watches lag behind, and how many changes ago lists are from, if that is let happen."""
+"""The variants of the `stale` fault, as (seconds that watches lag, changes that a list misses)."""
 
 LISTED_AGAIN_BY = "a-team-comes-and-goes"
 
 
 def plans(workload, group):
-    """All plans of one group for one workload."""
+    """Yield the plans of `workload` for one of the fault groups in GROUPS."""
     outcome = undisturbed(workload)
     for faults in _MAKERS[group](outcome):
         yield Plan(workload, faults)
 
 
 def _points(outcome):
-    """Those until the end was reached, and of what follows one of each label.
+    """Return the calls and watch events of the undisturbed run at which to inject faults.
 
-    Lists and watches that come again when all is done are left to one workload: they know nothing
-    of what was done before.
+    Take all points up to the moment when the end state was reached. Of the later points, take the
+    first with each new label.
+
+    The lists and watches that are renewed after the end state do not depend on the workload, so
+    only the workload LISTED_AGAIN_BY includes them.
     """
     before, after = outcome.points[: outcome.reached], outcome.points[outcome.reached :]
     if outcome.plan.workload != LISTED_AGAIN_BY:
@@ -77,7 +83,7 @@ def _points(outcome):
 
 
 def _crashes(outcome):
-    """The operator dies before and after every call."""
+    """Yield a crash of the operator before each call or watch event, and after each call."""
     for point in _points(outcome):
         yield (Fault(point.address, "crash-before"),)
         if point.category is not Category.EVENT:
@@ -85,14 +91,14 @@ def _crashes(outcome):
 
 
 def _ambiguous(outcome):
-    """Every call is lost, doubled or answered with something else."""
+    """Yield faults that lose or duplicate a call, or that replace its response."""
     for point in _points(outcome):
         for deed in DEEDS.get(point.category, ()):
             yield (Fault(point.address, deed),)
 
 
 def _late(outcome):
-    """Every write takes effect when its sender has given it up, or is no more."""
+    """Yield faults that delay a write until after the operator has timed out or crashed."""
     for point, seconds in product(_points(outcome), LANDING_SECONDS):
         if point.category in WRITES:
             yield (Fault(point.address, "late", seconds=seconds),)
@@ -100,7 +106,10 @@ def _late(outcome):
 
 
 def _stale(outcome):
-    """The operator dies, and the next one is shown an older state of one kind, or of all."""
+    """Yield a crash after each write, combined with stale lists for the restarted operator.
+
+    The list is stale either for one resource, or for all resources that change in the workload.
+    """
     kinds = _changed(outcome)
     deaths = [p for p in _points(outcome) if p.category in WRITES]
     for point, (seconds, back) in product(deaths, PASTS):
@@ -115,7 +124,7 @@ def _stale(outcome):
 
 
 def _changed(outcome):
-    """How many events there are of each resource."""
+    """Return the number of watch events in the run for each resource, such as `lldapusers`."""
     found = {}
     for point in outcome.points:
         if point.category is Category.EVENT:
@@ -125,7 +134,7 @@ def _changed(outcome):
 
 
 def _events(outcome):
-    """Each event of a watch is dropped, held back, doubled or broken."""
+    """Yield faults that drop, delay, duplicate or corrupt a watch event, or end its watch."""
     for point in _points(outcome):
         if point.category is Category.EVENT:
             for deed in EVENT:

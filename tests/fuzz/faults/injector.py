@@ -1,19 +1,24 @@
-"""Carries out the faults of a plan when their points come."""
+"""Injects each fault of a plan when the operator makes the call that the fault names."""
 
 from tests.fuzz.faults.points import Points
 from tests.fuzz.faults.ways import HTML, database_busy, status_body
 
-TIMEOUT_SECONDS = 9.0  # more than CALL_SECONDS of a bed
+# An injected timeout takes longer than the operator's deadline for a call (the bed's CALL_SECONDS).
+TIMEOUT_SECONDS = 9.0
 
 
 class Crash(BaseException):
-    """The operator's process ends here: no error, so that nothing of the product catches it."""
+    """A simulated end of the operator's process.
+
+    It derives from BaseException so that the operator's `except Exception` does not catch it.
+    """
 
 
 class Injector:
-    """Numbers points and does what the plan says at them. One thread.
+    """Numbers the operator's calls and watch events, and injects the planned faults.
 
-    `hit` are the faults that happened. While the operator crashes, no call of it goes out.
+    `hit` lists the faults injected so far. After a crash, each further call raises Crash until the
+    operator is restarted. This class is not thread-safe.
     """
 
     def __init__(self, world):
@@ -24,17 +29,20 @@ class Injector:
         self._faults = {}
 
     def arm(self, faults):
-        """From now on calls are points, with these faults at them."""
+        """Start numbering calls and watch events, and inject `faults` from now on."""
         self._faults = {fault.at: fault for fault in faults}
         self.points.armed = True
 
     @property
     def left(self):
-        """Faults whose point has not come."""
+        """The planned faults whose call or watch event has not occurred yet."""
         return list(self._faults.values())
 
     def fault_at(self, label, category):
-        """Count the point; the fault for it, if there is one. Raises Crash while crashing."""
+        """Count one call or watch event, and return the fault that is planned for it, or None.
+
+        Raise Crash if the operator has crashed and has not been restarted yet.
+        """
         if self.crashing:
             raise Crash
         point = self.points.at(label, category)
@@ -46,16 +54,16 @@ class Injector:
         return fault
 
     def carry_out(self, label, category, way, forward):
-        """Pass a call on, or do something else."""
+        """Make a call through `forward`, or inject the fault that is planned for the call."""
         fault = self.fault_at(label, category)
         return forward() if fault is None else self.do(fault, way, forward)
 
     def do(self, fault, way, forward):
-        """Do what the fault says with a call."""
+        """Apply `fault` to the call `forward`, and return the response that the operator gets."""
         return DEEDS[fault.do](self, fault, way, forward)
 
     def crash(self):
-        """End the operator's process here."""
+        """Simulate the end of the operator's process by raising Crash."""
         self.crashing = True
         raise Crash
 
@@ -94,20 +102,20 @@ def _timeout_done(injector, _fault, way, forward):
 
 
 def _late(injector, fault, way, forward):
-    """No answer in time, and the call takes effect when the operator has moved on."""
+    """Let the call time out, and deliver it to the server `fault.seconds` later."""
     injector.world.advance(TIMEOUT_SECONDS)
     injector.world.later(fault.seconds, forward)
     raise way.late()
 
 
 def _crash_late(injector, fault, _way, forward):
-    """The operator is stopped with the call in hand, which takes effect in its successor's term."""
+    """Crash the operator, and deliver its call to the server `fault.seconds` later."""
     injector.world.later(fault.seconds, forward)
     injector.crash()
 
 
 def _twice(_injector, _fault, _way, forward):
-    """Something on the way sends the request again and passes on the second answer."""
+    """Send the request twice and return the second response, as a retrying proxy would."""
     forward()
     return forward()
 
@@ -131,12 +139,15 @@ def _empty(_injector, _fault, way, forward):
 
 
 def _busy(_injector, fault, way, _forward):
-    """lldap's database takes nothing for a moment, and the call is not carried out."""
+    """Respond that lldap's database is locked or deadlocked, without carrying out the call."""
     return way.answer(*database_busy(fault.do, fault.at.split(" ")[1]))
 
 
 def _answered(status, body, content_type):
-    """Somebody answers so in the server's stead: without the call, and after it was done."""
+    """Return two fault functions that give this response in place of the server's response.
+
+    The first function drops the call. The second lets the server carry out the call first.
+    """
 
     def without(_injector, _fault, way, _forward):
         return way.answer(status, body, content_type)
@@ -184,4 +195,7 @@ DEEDS = {
     **{name: _answered(*answer)[0] for name, answer in _ANSWERS.items()},
     **{f"{name}-done": _answered(*answer)[1] for name, answer in _ANSWERS.items()},
 }
-"""What can be done at a call. Lists and watch events have deeds of their own: see transports."""
+"""The function that injects each fault into a call, by the fault's name.
+
+The faults that apply only to lists or watch events are implemented in transports.py.
+"""

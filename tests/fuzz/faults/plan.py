@@ -1,4 +1,4 @@
-"""One run in one small file: which workload, and which fault at which outward call."""
+"""Fault plans, which name a workload and the faults to inject, and are saved as JSON files."""
 
 from dataclasses import asdict, dataclass, field
 
@@ -7,11 +7,12 @@ import orjson
 
 @dataclass(frozen=True, slots=True)
 class Fault:
-    """What happens at one point.
+    """One fault, and the call or watch event at which to inject it.
 
-    `at` is a point's address: its label and which of the calls with that label it is, as in
-    `lldap createUser#1`. `do` is a key of injector.DEEDS. `seconds` and `back` are for deeds that
-    need them.
+    `at` is the call's label followed by its number among the calls with that label, as in `lldap
+    createUser alice#1`. `do` is a key of `injector.DEEDS`, or one of the faults for lists and watch
+    events in transports.py. `seconds` is the length of a delay. `back` is the number of changes by
+    which a stale list is out of date.
     """
 
     at: str
@@ -21,7 +22,7 @@ class Fault:
 
     @property
     def late(self):
-        """Whether something comes later, or never."""
+        """Whether the fault delays a call or a watch event, or drops a watch event."""
         return self.seconds > 0 or self.do == "drop"
 
     def __str__(self):
@@ -32,7 +33,7 @@ class Fault:
 
 @dataclass(frozen=True, slots=True)
 class Plan:
-    """A workload under faults."""
+    """The name of a workload, and the faults to inject while the workload runs."""
 
     workload: str
     faults: tuple[Fault, ...] = ()

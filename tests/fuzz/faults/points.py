@@ -1,4 +1,4 @@
-"""The points of a run: every outward call and every watch event, by label and number."""
+"""Labels and numbers the points of a run, which are the operator's calls and watch events."""
 
 import enum
 from collections import Counter
@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 
 class Category(enum.Enum):
-    """What passes at a point, which decides what can go wrong there."""
+    """The type of a call or watch event, which decides the faults that can be injected."""
 
     LLDAP_READ = "lldap read"
     LLDAP_WRITE = "lldap write"
@@ -22,7 +22,7 @@ WRITES = frozenset({Category.LLDAP_WRITE, Category.API_WRITE})
 
 @dataclass(frozen=True, slots=True)
 class Point:
-    """One call or event of one run. Numbers begin at 1 for each label."""
+    """One call or watch event in a run. Points with the same label are numbered from 1."""
 
     label: str
     number: int
@@ -34,7 +34,7 @@ class Point:
 
 
 class Points:
-    """Numbers the points of one run from the moment on that it is armed. One thread."""
+    """Numbers and records calls and watch events while `armed` is true. Not thread-safe."""
 
     def __init__(self):
         self.armed = False
@@ -42,7 +42,7 @@ class Points:
         self._counts = Counter()
 
     def at(self, label, category):
-        """The next point with that label; None while the run is only prepared."""
+        """Record and return the next point with `label`, or return None while `armed` is false."""
         if not self.armed:
             return None
         self._counts[label] += 1
@@ -55,9 +55,10 @@ _MUTATIONS = ("create", "update", "delete", "add", "remove")
 
 
 def lldap_category(operation):
-    """By the first field of a document, or the path of an endpoint.
+    """Classify an lldap call as a read or a write, by its GraphQL field or its URL path.
 
-    register/start changes nothing by itself, yet the product sends it once, as a write.
+    register/start changes nothing in lldap. It still counts as a write here, so that both steps of
+    setting a password get the faults and the safety checks for writes.
     """
     write = operation.startswith(_MUTATIONS) or "/register/" in operation or "logout" in operation
     return Category.LLDAP_WRITE if write else Category.LLDAP_READ
@@ -67,7 +68,7 @@ _BASES = ("/apis/lldap-operator.lukidoescode.com/v1alpha1/", "/api/v1/", "/apis/
 
 
 def short(path):
-    """A path of the API server without what is the same everywhere."""
+    """Shorten a path of the API server by removing the API prefix and `namespaces/`."""
     for base in _BASES:
         if path.startswith(base):
             path = path.removeprefix(base)

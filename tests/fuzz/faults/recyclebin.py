@@ -1,4 +1,4 @@
-"""Which writes to lldap the recycle bin allows, told without the operator's own code."""
+"""Checks writes to lldap against the rules of the recycle bin, independently of the operator."""
 
 import datetime
 
@@ -10,13 +10,16 @@ _FIELDS = {"LldapUser": "username", "LldapGroup": "displayName"}
 
 
 def bin_words(row):
-    """The attribute of a row that is in the recycle bin, as a dict; empty for any other row."""
+    """Return the recycle bin attribute of an account or group as a dict, empty if it has none."""
     values = row.attributes.get(RECYCLE_BIN_ATTRIBUTE, ()) if row else ()
     return dict(value.split(" ", 1) for value in values)
 
 
 def against_sweeping(stores, now, kind, row, operation):
-    """Why a write for which no object is reconciled must not be made."""
+    """Yield the reasons why the recycle bin must not lock out or delete the entry `row` now.
+
+    The operator makes these writes without reconciling a Kubernetes object.
+    """
     words = bin_words(row)
     due = "delete-at" if operation.startswith("delete") else "lock-out-at"
     if now < datetime.datetime.fromisoformat(words[due]):
@@ -28,7 +31,8 @@ def against_sweeping(stores, now, kind, row, operation):
     if stores.uninstalling(kind):
         yield "this is an uninstall"
     for obj in stores.objects(kind):
-        # A lock-out that has begun is completed.
+        # A new object for this entry prevents its deletion and the start of its lock-out. The
+        # operator may still finish a lock-out that has already begun.
         is_news = "locked-out" not in words or due == "delete-at"
         if is_news and not annotated(obj, "dry-run") and _may_restore({**obj, "kind": kind}, row):
             yield f"{key_of(obj)} has come to restore it"
@@ -37,7 +41,11 @@ def against_sweeping(stores, now, kind, row, operation):
 
 
 def against_erasing(stores, row, sent):
-    """Why an account outside the recycle bin must not be changed without an object."""
+    """Yield the reasons why an account must not be updated when no object is being reconciled.
+
+    For an account outside the recycle bin, the only allowed update erases the grants of groups that
+    are deleted, or are locked out in the recycle bin.
+    """
     inserted = {each["name"]: each["value"] for each in sent["insertAttributes"]}
     if {*inserted, *sent["removeAttributes"]} != {GRANTS_ATTRIBUTE}:
         yield "no object asks for it"
@@ -50,7 +58,7 @@ def against_erasing(stores, row, sent):
 
 
 def against_restoring(stores, obj, row, write):
-    """Why the reconcile of an object must not change a row that is in the recycle bin."""
+    """Yield the reasons why reconciling `obj` must not change an entry in the recycle bin."""
     if not _may_restore(obj, row):
         yield "it is in the recycle bin for others"
     if write.operation == "addUserToGroup":

@@ -1,4 +1,4 @@
-"""A steady state: nothing to do means nothing written, however many objects there are."""
+"""Checks that the operator writes nothing in a steady state, even with many objects."""
 
 from dataclasses import dataclass
 
@@ -13,7 +13,7 @@ ATTRIBUTES = 20
 
 @dataclass(frozen=True, slots=True)
 class Rest:
-    """What the operator asked for while there was nothing to do."""
+    """The requests that the operator made during resyncs in which nothing had changed."""
 
     objects: int
     api_writes: list[tuple[str, str]]
@@ -22,7 +22,10 @@ class Rest:
 
     @property
     def good(self):
-        """No write, no mutation, and four queries a resync at most."""
+        """Whether the operator wrote nothing, and queried lldap at most four times per resync.
+
+        A run without any query also fails, because then no resync has read lldap.
+        """
         quiet = not self.api_writes and not self.mutations
         return quiet and 0 < self.queries <= 4 * RESYNCS
 
@@ -34,7 +37,10 @@ class Rest:
 
 
 def fill(bed, users, groups):
-    """All kinds; every tenth user has a password, some are paused or in dry-run."""
+    """Create objects of all four kinds.
+
+    Every tenth user has a password, and a few users are paused or in dry-run.
+    """
     bed.secret("pw", b"a good password")
     for number in range(ATTRIBUTES):
         target = "User" if number % 4 else "Group"
@@ -54,7 +60,7 @@ def fill(bed, users, groups):
 
 
 def at_rest(objects):
-    """Bring about so many objects, then let three resyncs pass."""
+    """Create about `objects` objects, let them converge, and record three resyncs' requests."""
     bed = Bed()
     groups = objects // 10
     users = (objects - groups - ATTRIBUTES) // 2

@@ -1,4 +1,8 @@
-"""Which write to lldap the object in hand allows: the rules of ownership, told once more."""
+"""Checks that each write to lldap is allowed for the object that is being reconciled.
+
+This is a second implementation of the ownership rules. Most checks are generators that yield the
+reasons why a write is forbidden, and yield nothing if the write is allowed.
+"""
 
 import base64
 import copy
@@ -49,7 +53,7 @@ OWN = "admin"
 
 @dataclass(frozen=True, slots=True)
 class Write:
-    """One mutation, or one step of a registration."""
+    """One write to lldap: a GraphQL mutation, a step of setting a password, or a logout."""
 
     operation: str
     variables: dict[str, Any]
@@ -61,11 +65,15 @@ class Write:
 
 
 class Rights:
-    """Judges one write for the object whose pass makes it. One thread.
+    """Checks each write to lldap against the object that is being reconciled. Not thread-safe.
 
-    `guarded` are rows of lldap that nobody in this run may touch, as they were. `registered` are
-    those whose password this pass has set: it is set again until it is proved. `is_disturbed`:
-    somebody else has changed lldap since the operator has read all of it.
+    `guarded` holds copies of the accounts that must not change in this run.
+
+    `registered` holds the users whose password the current reconcile has set. The reconcile may set
+    such a password again, because it retries until it has verified the password.
+
+    `is_disturbed` is true if the workload or a delayed call has changed lldap (see
+    `Safety.disturbed`) since the operator last read all of lldap.
     """
 
     def __init__(self, bed, stores):
@@ -73,34 +81,35 @@ class Rights:
         self._stores = stores
         self.guarded = {}
         self.registered = set()
-        self.recorded = {}  # the grants that this pass found, by user
+        # The grants that the current reconcile found in lldap, by user id.
+        self.recorded = {}
         self.registering = ""
         self._demoted = set()
         self.is_disturbed = False
 
     def guard(self, *users):
-        """Nothing of these accounts may change from now on."""
+        """Copy the accounts of `users`, so that `damages` reports any later change to them."""
         for user in users:
             row = self._stores.user(user)
             self.guarded[user] = copy.deepcopy(row)
 
     def note(self, write):
-        """Remember who loses rights, also by a write that lands late."""
+        """Remember each user who is removed from a built-in group, even by a delayed write."""
         if write.operation == "removeUserFromGroup":
             group = self._stores.group(write.variables["groupId"])
             if group and group_key(group.columns["display_name"]) in BUILT_IN_GROUPS:
                 self._demoted.add(user_key(write.variables["userId"]))
 
     def damages(self):
-        """What was changed that nobody may change."""
+        """Yield a message for each account that has changed since it was passed to `guard`."""
         for user, row in self.guarded.items():
             if self._stores.user(user) != row:
                 yield f"user {user} was changed, whom no object may touch"
 
-    # --- by operation ------------------------------------------------------------------------
+    # --- Checks for each lldap operation -----------------------------------------------------
 
     def wrongs(self, write, obj):
-        """Why the write must not be made; empty if it may."""
+        """Return the reasons why reconciling `obj` must not make `write`, or an empty list."""
         name = write.operation.rpartition("/")[2]
         if (
             name in {"addUserAttribute", "addGroupAttribute"}
@@ -124,7 +133,7 @@ class Rights:
         return ["nobody knows this write"] if judge is None else list(judge(write.variables, obj))
 
     def _target(self, write):
-        """The kind and the row of the account or group that a write changes."""
+        """Return the kind and the database row of the account or group that `write` changes."""
         sent = write.variables
         if write.operation in {"updateGroup", "deleteGroup"}:
             return LLDAP_GROUP.kind, self._stores.group(sent.get("groupId") or sent["group"]["id"])
@@ -200,12 +209,17 @@ class Rights:
         yield from self._finish(variables, obj)
 
     def _finish(self, _variables, obj):
-        """A registration; the second half of it does not say whose."""
+        """Check a step of setting a password.
+
+        The second step (register/finish) does not name the user, so use the name from the first.
+        """
         user_id = self.registering
         row = self._stores.user(user_id)
         if row is not None and obj["kind"] != LLDAP_USER.kind:
             access = self._access(user_id)
-            if access.disabled and user_id in self._demoted:  # whichever pass took its rights
+            # The reconcile of any kind may replace the password of a disabled account that has
+            # lost a built-in group. Check that write as if the LldapUser had made it.
+            if access.disabled and user_id in self._demoted:
                 obj = access.user
         yield from self._claims(obj, LLDAP_USER.kind, user_id)
         if row is None or obj["kind"] != LLDAP_USER.kind:
@@ -214,7 +228,8 @@ class Rights:
         yield from self._privilege(obj, row)
         if self._stores.has_ended(obj):
             return
-        if deleting(obj):  # only to end the sessions of an account that goes
+        if deleting(obj):
+            # The password may be replaced only to end the sessions before the account is deleted.
             yield from self._deletion(obj, row)
         else:
             yield from self._policy(obj, row, user_id)
@@ -249,11 +264,12 @@ class Rights:
 
     def _addUserToGroup(self, variables, _obj):
         group = variables["groupId"]
-        if self._stores.group(group) is not None:  # else lldap refuses
+        # If the group does not exist, lldap rejects the call, so there is nothing to check.
+        if self._stores.group(group) is not None:
             yield from self._by_access(variables["userId"], lambda a: a.against_joining(group))
 
     def _removeUserFromGroup(self, variables, _obj):
-        """A watch that is behind is no excuse for this."""
+        """Check a removal against the API server's current objects, even if watches lag behind."""
         user, group = variables["userId"], self._stores.group(variables["groupId"])
         if user_key(user) == OWN:
             yield "the operator's own account"
@@ -261,7 +277,7 @@ class Rights:
             yield from self._access(user).against_leaving(variables["groupId"])
 
     def against_lost_secret(self, obj):
-        """Why the pass over `obj` should not have deleted a Secret."""
+        """Yield the reasons why the reconcile of `obj` should not have deleted a Secret."""
         if obj is None or obj["spec"].get("passwordPolicy") not in {"Generate", "GenerateOnce"}:
             yield "the policy generates no Secret"
             return
@@ -287,7 +303,7 @@ class Rights:
         rows = self._stores.state.groups.rows.values()
         yield from self._attribute_goes(obj, variables["name"], "Group", rows)
 
-    # --- rules -------------------------------------------------------------------------------
+    # --- Rules that several operations share -------------------------------------------------
 
     def _claims(self, obj, kind, user_id):
         if user_key(user_id) == OWN:
@@ -303,9 +319,13 @@ class Rights:
             yield "no group's object"
 
     def _held(self, obj, row):
-        """The target is this object's: by its mark, or by the record where that is missing."""
+        """Check that `obj` owns the lldap entry `row`.
+
+        The owner attribute decides. If that attribute is missing, the object's signed status does.
+        """
         found = owner_attr(row)
-        taken_off = found is None and self.is_disturbed  # since the operator has looked
+        # The owner attribute may have been removed after the operator last read lldap.
+        taken_off = found is None and self.is_disturbed
         if found is None and not taken_off and not sealed_account(obj, row.columns["uuid"]):
             yield "nothing says that the target is this object's"
         if found is not None and not self._is_of(found, obj):
@@ -319,7 +339,11 @@ class Rights:
         )
 
     def _change(self, obj, row, sent, *, fields):
-        """A change writes the mark alone, or the target is the object's already."""
+        """Check an update of an account or group.
+
+        The update must either set the owner attribute before any other value is written, or change
+        an entry that `obj` already owns.
+        """
         inserted = _inserted(sent["insertAttributes"])
         new = inserted.pop(MARK_ATTRIBUTE, None)
         inserted.pop(FORMER_OWNER_ATTRIBUTE, None)
@@ -336,14 +360,19 @@ class Rights:
         if inserted or fields or set(sent["removeAttributes"]) - set(DELETION_ATTRIBUTES):
             yield "the mark is not the first write"
         if target == owner_attr(row):
-            return  # the same request once more: it stands there already
+            # The owner attribute already has this value, so the request is a harmless repeat.
+            return
         if self._is_of(target, obj):
             yield from self._takes(obj, row)
         else:
             yield from self._hands_over(obj, row, target)
 
     def _takes(self, obj, row):
-        """Adoption, taking back, or a mark that is put back."""
+        """Check that `obj` may make itself the owner of the lldap entry `row`.
+
+        This covers adopting an entry, taking back a retained entry, and repairing a removed owner
+        attribute.
+        """
         yield from _living(obj)
         found = owner_attr(row)
         if isinstance(found, OwnerAttribute) and not self._is_of(found, obj):
@@ -435,7 +464,11 @@ class Rights:
         return Access(self._stores, objects, user)
 
     def _by_access(self, user, against):
-        """By the objects as they are or, where watches are behind, as the operator was told."""
+        """Run the check `against` on the API server's objects, and return its objections.
+
+        If that check fails after a fault has delayed or dropped watch events, use the informer
+        caches instead, because the operator could not have known the newer objects.
+        """
         if user_key(user) == OWN:
             return ["the operator's own account"]
         if self._stores.user(user) is None:

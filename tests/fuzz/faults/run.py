@@ -1,4 +1,4 @@
-"""Runs a plan, and says what came of it."""
+"""Runs one fault plan, and compares its end state with that of the run without faults."""
 
 import functools
 from dataclasses import dataclass, field
@@ -11,23 +11,35 @@ from tests.fuzz.faults.safety import Complaints
 from tests.fuzz.faults.tolerated import LATE, not_tolerated
 from tests.fuzz.faults.workloads import REGISTRY
 
-BETWEEN_SECONDS = 6.0  # between two things that people do
-HORIZON_SECONDS = 1500.0  # two resyncs and more: what has not converged by then never does
-SETTLE_SECONDS = 60.0  # answers to faults that are still due
-UNSEEN_SECONDS = 700.0  # a resync, after which nothing may be unknown any more
+# How long the operator runs between two steps of a workload.
+BETWEEN_SECONDS = 6.0
+# The time limit for reaching the end state. It covers more than two resyncs.
+HORIZON_SECONDS = 1500.0
+# How long the operator may keep writing after the end state, to finish its pending retries.
+SETTLE_SECONDS = 60.0
+# Replaces SETTLE_SECONDS after a fault that the operator may only notice at the next resync.
+UNSEEN_SECONDS = 700.0
 UNSEEN = frozenset({"drop", "hold", "stale"})
-QUIET_SECONDS = 700.0  # a resync and more: what has converged stays
+# How long the operator must then run without writing. It covers at least one resync.
+QUIET_SECONDS = 700.0
 
 
 @dataclass(slots=True)
 class Outcome:
-    """What came of one run."""
+    """The result of running one plan.
+
+    `violations` lists unsafe writes and logged errors. `different` lists deviations from the
+    expected end state, and writes made after that state was reached. `unreached` lists the faults
+    that were never injected.
+    """
 
     plan: Plan
     state: EndState
     points: list[Point]
-    reached: int  # points until the end was there
-    seconds: float  # from the last that people did to the expected end
+    # The number of calls and watch events up to the last change of state.
+    reached: int
+    # The time from the workload's last step to the expected end state, or to the time limit.
+    seconds: float
     violations: list[str] = field(default_factory=list)
     different: list[str] = field(default_factory=list)
     unreached: list[str] = field(default_factory=list)
@@ -37,7 +49,7 @@ class Outcome:
         return not (self.violations or self.different or self.unreached)
 
     def report(self):
-        """All that is wrong, in lines."""
+        """Return the plan's description, followed by one line for each problem."""
         lines = [str(self.plan)]
         lines += [f"  not safe: {line}" for line in self.violations]
         lines += [f"  not equal: {line}" for line in self.different]
@@ -46,7 +58,7 @@ class Outcome:
 
 
 class Prepared:
-    """A bed on which a workload has done what comes before the faults."""
+    """A bed on which a workload has run its setup, which is the code before its first `yield`."""
 
     def __init__(self, name):
         self.workload = REGISTRY[name]
@@ -58,7 +70,10 @@ class Prepared:
             self.bed.work(30.0)
 
     def play(self, plan, expected):
-        """Do the rest of the workload under the plan's faults; once for each Prepared."""
+        """Run the rest of the workload with the plan's faults. Call this only once per instance.
+
+        `expected` is the end state to reach. With None, check the facts given to `bed.expect`.
+        """
         bed, complaints = self.bed, self._complaints
         with complaints.listening():
             bed.injector.arm(plan.faults)
@@ -78,7 +93,10 @@ class Prepared:
         return outcome
 
     def _work(self, expected):
-        """How many points and seconds it took to the end."""
+        """Run the workload's remaining steps, and wait for the end state.
+
+        Return the number of points up to the last change of state, and the seconds spent waiting.
+        """
         for _ in self._steps:
             self.bed.work(BETWEEN_SECONDS)
         watcher = _End(self.bed, expected)
@@ -88,18 +106,22 @@ class Prepared:
 
 @functools.cache
 def undisturbed(name):
-    """The run of a workload without faults, from which its expected end is known."""
+    """Run a workload without faults, to learn its points and its expected end state."""
     return Prepared(name).play(Plan(name), expected=None)
 
 
 def run(plan, prepared=None):
-    """Run a plan and compare its end with that of the undisturbed run."""
+    """Run a plan, and compare its end state with that of the same workload without faults."""
     expected = undisturbed(plan.workload).state
     return (prepared or Prepared(plan.workload)).play(plan, expected)
 
 
 class _End:
-    """Notices when the end is there; without an expected one it is what lasts."""
+    """Detects when the bed has reached the expected end state and no fault is pending.
+
+    Without an expected state, `is_there` stays false, so the run continues until its time limit.
+    `reached` is the number of points up to the last change of state.
+    """
 
     def __init__(self, bed, expected):
         self._bed = bed
@@ -116,14 +138,14 @@ class _End:
 
 
 def _unexpected(bed, state):
-    """Where the undisturbed run does not end as its workload says."""
+    """Yield the differences between `state` and the facts that were given to `bed.expect`."""
     for user, facts in bed.expected.items():
         found = access(state, user)
         yield from differences(facts, {name: found[name] for name in facts}, f"{user}: ")
 
 
 def _unrest(bed, plan):
-    """What is not as it must be once all is well: nothing is written any more."""
+    """Keep the operator running after the end state, and return any further writes or changes."""
     before = end_state(bed)
     bed.injector.points.armed = False
     unseen = any(map(_is_unseen_until_resync, plan.faults))
@@ -132,7 +154,7 @@ def _unrest(bed, plan):
     bed.work(QUIET_SECONDS, pace=QUIET_PACE)
     writes = [*bed.mutations(), *(f"{m} {p}" for m, p in bed.api_writes())]
     unrest = [f"written for no reason: {write}" for write in writes]
-    # What a late write leaves may show only in the status after that resync.
+    # The tolerated effects of a delayed write to lldap may reach the status only at a resync.
     if any(map(_lands_late_in_lldap, plan.faults)):
         return unrest + not_tolerated(plan, before, end_state(bed), _group_names(bed))
     return unrest + differences(before, end_state(bed))
@@ -144,7 +166,10 @@ def _group_names(bed):
 
 
 def _is_unseen_until_resync(fault):
-    """lldap has no watch, so only the next resync finds and repairs a write that landed late."""
+    """Return whether the operator may need a resync to notice the effect of `fault`.
+
+    That applies to missed watch events, and to delayed writes in lldap, which has no watch.
+    """
     return fault.do in UNSEEN or _lands_late_in_lldap(fault)
 
 

@@ -1,4 +1,4 @@
-"""What must hold at every step, whatever fails: looked at as each write of an operator is done."""
+"""Checks the operator's writes as they happen, against rules that no fault may break."""
 
 import logging
 from contextlib import contextmanager
@@ -14,7 +14,7 @@ LOGGERS = ("controller", "informers", "lldap", "workqueue")
 
 
 class Complaints(logging.Handler):
-    """Errors in the operator's own log: nothing that a test does is unexpected."""
+    """Collects the errors in the operator's log. No injected fault should cause such an error."""
 
     def __init__(self):
         super().__init__(logging.ERROR)
@@ -37,10 +37,11 @@ class Complaints(logging.Handler):
 
 
 class Safety:
-    """Judges writes as they are carried out. One thread.
+    """Checks the operator's writes as they are carried out. Not thread-safe.
 
-    `current` is the object whose pass is under way, as the API server had it when the pass began;
-    where watches are behind, as the operator was told of it, for it cannot know better.
+    `current` is the object that is being reconciled, as the API server had it when the reconcile
+    began. If a fault has delayed or dropped watch events, `current` comes from the informer cache
+    instead, because the operator cannot know a newer version.
     """
 
     def __init__(self, bed):
@@ -52,12 +53,13 @@ class Safety:
         self._rights = Rights(bed, self.stores)
         self._landing = False
         self._last_judged = None
-        self._disturbed = False  # since the operator has read all of lldap
+        # Whether `disturbed` was entered since the operator last read all of lldap.
+        self._disturbed = False
 
-    # --- who writes --------------------------------------------------------------------------
+    # --- Tracking the object that is being reconciled ----------------------------------------
 
     def follow(self, operator):
-        """Know which object each pass of this operator is about."""
+        """Wrap the operator's reconcilers, so that `current` is the object being reconciled."""
         reconcilers = operator.pool._reconcilers
         for kind, reconcile in reconcilers.items():
             reconcilers[kind] = self._noting(kind, operator.informers[kind].lister, reconcile)
@@ -78,7 +80,9 @@ class Safety:
 
     def _known(self, kind, key, told):
         now = self.stores.object(kind, key)
-        goes = now is None and told is not None and deleting(told)  # nothing else can come of it
+        # The informer cache may still show a deleting object that is already gone. Use the cached
+        # object then, because a deletion cannot be undone.
+        goes = now is None and told is not None and deleting(told)
         if not self._bed.watches_are_behind and not goes:
             return None if now is None else {**now, "kind": kind}
         if told is None:
@@ -89,7 +93,11 @@ class Safety:
 
     @contextmanager
     def disturbed(self):
-        """Somebody else acts, or a call lands late: what the operator knows is older."""
+        """Enclose a change that the operator cannot know of, such as an edit or a delayed call.
+
+        Writes to lldap inside the block are not checked. Ready=True is not compared with lldap
+        until the operator has read all of lldap again.
+        """
         self._disturbed = self._rights.is_disturbed = True
         before, self._landing = self._landing, True
         try:
@@ -98,20 +106,22 @@ class Safety:
             self._landing = before
 
     def guard(self, *users):
-        """See Rights.guard."""
+        """Report a violation if any of these accounts changes from now on."""
         self._rights.guard(*users)
 
     # --- lldap -------------------------------------------------------------------------------
 
     def judge_call(self, call, forward):
-        """Look at a call of the operator, then let it be carried out."""
-        if call.operation == "users" and b"groupSchema" in call.data:  # all of lldap
+        """Forward one of the operator's calls to lldap, and record a violation if it is unsafe."""
+        # This query reads all of lldap, so the operator is up to date again afterwards.
+        if call.operation == "users" and b"groupSchema" in call.data:
             self._disturbed = self._rights.is_disturbed = False
         if lldap_category(call.operation) is not Category.LLDAP_WRITE:
             return forward(call)
         write = _write(call)
         self._rights.note(write)
-        if self._landing or call is self._last_judged:  # The network may send a call twice.
+        # Skip delayed and duplicated calls, because the operator did not choose to send them now.
+        if self._landing or call is self._last_judged:
             return forward(call)
         self._last_judged = call
         wrongs = self._rights.wrongs(write, self.current)
@@ -126,11 +136,10 @@ class Safety:
     # --- the API server ----------------------------------------------------------------------
 
     def judge_write(self, call, status):
-        """Look at a status that was just written, or a Secret that was just deleted."""
+        """Check a status that the operator has just written, or a Secret that it has deleted."""
         if status == 200 and call.method == "DELETE" and "/secrets/" in call.path:
-            is_swept = self.current_key[1].startswith(
-                "recycle.bin/"
-            )  # Its lldap writes are judged.
+            # The recycle bin deletes Secrets without an object. Only its lldap writes are checked.
+            is_swept = self.current_key[1].startswith("recycle.bin/")
             wrongs = (
                 () if self._landing or is_swept else self._rights.against_lost_secret(self.current)
             )

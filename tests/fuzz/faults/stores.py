@@ -1,4 +1,4 @@
-"""What stands in the two stores, read behind the operator's back."""
+"""Reads the storage of the sandbox's API server and lldap directly, bypassing the operator."""
 
 import base64
 import datetime
@@ -18,7 +18,10 @@ SIGNER = Signer(HASH_KEY)
 
 
 class Stores:
-    """Both stores of one bed as they are now. What it gives out is read, never changed."""
+    """Direct access to the current contents of one bed's API server and lldap.
+
+    The returned values are not copies, so callers must not change them.
+    """
 
     def __init__(self, bed):
         self._bed = bed
@@ -28,47 +31,50 @@ class Stores:
     # --- the API server ----------------------------------------------------------------------
 
     def has_denied_a_membership(self):
-        """An injected 403 looks like a policy's refusal."""
+        """Return whether the creation of an LldapMembership got an injected 403.
+
+        The operator cannot distinguish that response from a refusal by an admission policy.
+        """
         denied = (fault.at for fault in self._bed.injector.hit if fault.do == "status-403")
         return any(at.startswith("api POST") and "/lldapmemberships#" in at for at in denied)
 
     def objects(self, kind):
-        """All objects of a kind."""
+        """Return all objects of a kind."""
         return self._bed.api.store.snapshot(_STORAGE[kind])[0]
 
     def object(self, kind, key):
-        """One object by `namespace/name`."""
+        """Return the object whose `namespace/name` is `key`, or None."""
         return self._bed.api.store.get(_STORAGE[kind], key)
 
     def everything(self):
-        """All objects of all kinds."""
+        """Return the objects of all of the operator's kinds, with `kind` filled in."""
         return [{**obj, "kind": kind} for kind in _STORAGE for obj in self.objects(kind)]
 
     def ever(self, kind):
-        """Every version of the objects of a kind that the API server has admitted."""
+        """Return every version that the API server has stored of the objects of a kind."""
         changes = self._bed.api.store.changes(_STORAGE[kind], 0)[0]
         return [each.new for each in changes if each.new]
 
     def has_ended(self, obj):
-        """Whether it is disabled or has expired."""
+        """Return whether `obj` has spec.disabled set, or its spec.expiresAt has passed."""
         at = obj["spec"].get("expiresAt")
         expired = at and datetime.datetime.fromisoformat(at) <= self._bed.clock.now()
         return bool(expired or obj["spec"].get("disabled"))
 
     def secrets(self):
-        """All Secrets."""
+        """Return the Secrets of all namespaces."""
         return self._bed.api.store.snapshot("secrets")[0]
 
     def by_uid(self, uid):
-        """The object with that uid."""
+        """Return the object with this uid, or None."""
         return next((o for o in self.everything() if o["metadata"]["uid"] == uid), None)
 
     def secret(self, namespace, name):
-        """A Secret."""
+        """Return the named Secret, or None."""
         return self._bed.api.store.get("secrets", f"{namespace}/{name}")
 
     def secret_value(self, obj):
-        """What the Secret of a user's object holds."""
+        """Return the password that an LldapUser's spec.passwordSecretRef refers to, or None."""
         reference = obj["spec"].get("passwordSecretRef")
         if not reference:
             return None
@@ -77,12 +83,15 @@ class Stores:
         return None if encoded is None else base64.b64decode(encoded)
 
     def goes(self, storage, key):
-        """Whether a CRD or a namespace is gone or being deleted."""
+        """Return whether a CRD or a namespace is gone or is being deleted."""
         found = self._bed.api.store.get(storage, key)
         return found is None or "deletionTimestamp" in found["metadata"]
 
     def uninstalling(self, kind):
-        """Whether every deletion counts as Retain."""
+        """Return whether the kind's CRD or the operator's namespace is gone or being deleted.
+
+        During such an uninstall, the operator must treat every deletion as Retain.
+        """
         crds = "customresourcedefinitions.apiextensions.k8s.io"
         return self.goes(crds, _STORAGE[kind]) or self.goes("namespaces", "lldap-system")
 
@@ -90,7 +99,10 @@ class Stores:
 
     @property
     def state(self):
-        """The database. The bed has one thread, so nobody changes it meanwhile."""
+        """The contents of lldap's database.
+
+        They are safe to read after the lock is released, because the bed has only one thread.
+        """
         with self._bed.lldap.database() as store:
             return store.state
 
@@ -98,7 +110,10 @@ class Stores:
         return self.state.users.rows.get(user_key(user_id))
 
     def remove_record(self, user_id):
-        """As the person can. What it said was granted all the same."""
+        """Delete the account's record of grants, as its user can do in lldap.
+
+        `grants_of` still returns the deleted grants, because the operator did make them.
+        """
         self._removed_grants[user_id] = self.grants_of(user_id)
         del self.user(user_id).attributes[GRANTS_ATTRIBUTE]
 
@@ -115,7 +130,10 @@ class Stores:
         return None
 
     def password_of(self, user_id):
-        """Which of the passwords of this run logs the user in; None if none does."""
+        """Return the password that logs the user in, or None if no known password does.
+
+        The candidates are the values of all Secrets in this run and the workloads' fixed passwords.
+        """
         row = self.user(user_id)
         if row is None or row.password is None:
             return None
@@ -126,15 +144,15 @@ class Stores:
         return known[1]
 
     def forget_passwords(self):
-        """Try all passwords anew, because lldap has another key."""
+        """Clear the cache of `password_of`. Call this after lldap's private key has changed."""
         self._passwords.clear()
 
     def logs_in(self, user_id, password):
-        """Whether the user can log in with that password."""
+        """Return whether the user can log in with `password`."""
         return self.password_of(user_id) == password.decode(errors="replace")
 
     def token_rights(self, user_id):
-        """What the session of the person may do; None if the workload has opened none."""
+        """Return the privileges of the user's session, or None if the workload opened none."""
         session = self._bed.sessions.get(user_id)
         return session and session.rights()
 
@@ -150,7 +168,7 @@ class Stores:
 
 
 def labelled(obj, instance="default"):
-    """Whether the object is of that instance."""
+    """Return whether the object belongs to `instance`, according to its instance label."""
     return (obj["metadata"].get("labels") or {}).get(INSTANCE_LABEL, DEFAULT_INSTANCE) == instance
 
 
@@ -176,7 +194,10 @@ def made_for_groups(membership):
 
 
 class Grant(NamedTuple):
-    """Of one value of kubernetes-grants. `retained`: by an LldapMembership that says Retain."""
+    """One entry in an account's `kubernetes-grants` attribute.
+
+    `retained` is true if the grant comes from an LldapMembership with the deletion policy Retain.
+    """
 
     source: str
     given: bool
@@ -186,7 +207,7 @@ class Grant(NamedTuple):
 
 
 def grants(attributes):
-    """The record among an account's attributes, by the id of the group."""
+    """Parse the record of grants in an account's attributes, and return the grants by group id."""
     found = {}
     for value in reason_values(attributes.get(GRANTS_ATTRIBUTE, ())):
         source, group, _uuid, given, _shared, namespace, _by, uid, name = value.split(" ", 8)
@@ -200,12 +221,12 @@ def owner_attr(row):
 
 
 def custom(row):
-    """Attributes without the operator's own."""
+    """Return the attributes of an account or group, except for the operator's own attributes."""
     return {name: list(v) for name, v in row.attributes.items() if name not in OPERATOR_ATTRIBUTES}
 
 
 def sealed_account(obj, uuid):
-    """Whether the object's status says under seal that it has this very account."""
+    """Return whether the object's status names the lldap entry `uuid` and has a valid signature."""
     status = obj.get("status") or {}
     values = [status.get("uuid"), status.get("origin", "")]
     return status.get("uuid") == uuid and SIGNER.verify(
@@ -214,7 +235,7 @@ def sealed_account(obj, uuid):
 
 
 def signed_edge(obj):
-    """The edge that a membership's status records under seal."""
+    """Return the user id and group id in an LldapMembership's status, if its signature is valid."""
     status = obj.get("status") or {}
     values = [status.get(name) for name in ("userUuid", "groupId", "groupUuid")]
     holds = SIGNER.verify(status.get("seal"), obj["metadata"]["uid"], "default", values)

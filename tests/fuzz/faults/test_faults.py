@@ -1,4 +1,4 @@
-"""The promises of docs/reliability.md on the deterministic bed: a sample of the plans."""
+"""Runs a sample of the fault plans and the saved plans, and tests the fault harness itself."""
 
 import subprocess
 import sys
@@ -12,12 +12,14 @@ from tests.fuzz.faults.run import Prepared, run
 from tests.fuzz.faults.workloads import REGISTRY
 
 ROOT = Path(__file__).parents[3]
-EVERY = 499  # a prime, so that no kind of fault is left out by its place in the order
+# The sample takes every 499th plan. Fault types repeat in a fixed order, so a step that is not a
+# prime could skip some types every time.
+EVERY = 499
 
 
 @pytest.mark.slow
 @pytest.mark.timeout(1500)
-def test_a_plan_in_so_many_ends_as_if_nothing_had_happened():
+def test_sampled_fault_plans_reach_same_end_state_as_runs_without_faults():
     command = [sys.executable, "-m", "tests.fuzz.faults", "--every", str(EVERY), "--jobs", "1"]
     command += ["--workloads", *sorted(REGISTRY)[::4]]
     ran = subprocess.run(
@@ -28,17 +30,17 @@ def test_a_plan_in_so_many_ends_as_if_nothing_had_happened():
 
 @pytest.mark.slow
 @pytest.mark.parametrize("path", sorted(KEPT.glob("*.json")), ids=lambda path: path.stem)
-def test_a_plan_that_once_found_a_defect_passes(path):
+def test_saved_regression_plan_passes(path):
     outcome = run(Plan.load(path))
     assert outcome.good, outcome.report()
 
 
-def test_the_offsets_of_a_sample_cover_all_plans():
+def test_campaigns_with_all_offsets_together_cover_every_plan():
     samples = [Campaign(["group-created"], ["crash"], 9, offset) for offset in range(9)]
     assert sorted(each.batches[0].first for each in samples) == list(range(9))
 
 
-def test_a_fault_whose_point_never_comes_is_not_a_passed_plan():
+def test_plan_fails_when_its_fault_is_never_injected():
     outcome = run(Plan("group-created", (Fault("lldap createUser nobody#1", "refuse"),)))
     assert outcome.unreached == ["refuse at lldap createUser nobody#1"]
     assert not outcome.good
@@ -76,7 +78,7 @@ def test_a_fault_whose_point_never_comes_is_not_a_passed_plan():
         ),
     ],
 )
-def test_an_operator_that_leaves_a_step_out_is_noticed(monkeypatch, left_out, workload, said):
+def test_harness_reports_operator_that_skips_required_step(monkeypatch, left_out, workload, said):
     prepared = Prepared(workload)
     monkeypatch.setattr(f"controller.reconcilers.{left_out}", lambda *_: None)
     assert said in prepared.play(Plan(workload), expected=None).report()

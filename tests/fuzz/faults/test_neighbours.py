@@ -1,4 +1,4 @@
-"""Objects that go wrong, by their own fault or whatever lldap answers, delay no other."""
+"""Tests that objects with a bad spec or with failing lldap calls do not delay other objects."""
 
 import pytest
 
@@ -36,7 +36,7 @@ ANSWERS = {
 
 
 def bad_objects(bed):
-    """Objects of all kinds that fail in every way that is their own."""
+    """Create objects of all kinds with invalid values, missing Secrets or conflicting names."""
     for number, wrong in enumerate(WRONG):
         bed.user(f"wrong-{number}", attributes=wrong)
         bed.group(f"Wrong-{number}", attributes=wrong)
@@ -55,7 +55,7 @@ def bad_objects(bed):
 
 
 def objects(bed, name):
-    """One of each kind, and their names."""
+    """Create one valid object of each kind, and return their (kind, name) pairs."""
     bed.schema(name, deletionPolicy="Delete")
     secret = {"passwordPolicy": "Manage", "passwordSecretRef": reference()}
     bed.user(name, attributes=[{"name": "text", "value": ["x"]}], **secret)
@@ -67,7 +67,7 @@ def objects(bed, name):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("answer", ANSWERS)
-def test_an_object_that_goes_wrong_delays_no_other(answer):
+def test_valid_objects_reconcile_without_delay_while_other_objects_keep_failing(answer):
     bed, hit = new_bed(), []
 
     def hook(call, forward):
@@ -79,11 +79,14 @@ def test_an_object_that_goes_wrong_delays_no_other(answer):
     bed.lldap.hooks.append(hook)
     bed.secret("pw", b"a good password")
     bad_objects(bed)
-    if answer == "lost":  # each of these stops work until lldap is found well again
+    # Each lost connection pauses all reconciles until lldap passes a health check, so use only one
+    # failing object in that case.
+    if answer == "lost":
         bed.user(POISON)
     else:
         objects(bed, POISON)
-    bed.run(400, step=20)  # all of them have failed many times
+    # Run long enough for the failing objects to be retried many times.
+    bed.run(400, step=20)
     assert "createUser" in hit
     began = bed.clock.monotonic()
     good = objects(bed, "good")

@@ -1,4 +1,4 @@
-"""A deletion that is due while the watch has not brought the successor."""
+"""Tests deletions that become due before the watch has delivered the successor object."""
 
 import pytest
 
@@ -13,6 +13,7 @@ SPEC = {"username": "alice", "email": "alice@example.com", "passwordPolicy": "Ig
 
 
 def _pruned_then_applied(namespace="team-a", successor="", **metadata):
+    """Delete the LldapUser alice, then apply a second LldapUser whose watch event is delayed."""
     bed = FaultBed(deletion_delay_seconds=DELAY)
     bed.apply(USER, "alice", SPEC)
     if successor:
@@ -28,7 +29,7 @@ def _pruned_then_applied(namespace="team-a", successor="", **metadata):
 
 
 @pytest.mark.parametrize(("namespace", "successor"), [("team-a", ""), ("team-b", "team-b/second")])
-def test_the_account_waits_for_its_successor(namespace, successor):
+def test_account_is_handed_over_when_successor_watch_event_is_late(namespace, successor):
     bed = _pruned_then_applied(namespace, successor)
     uuid = bed.directory.uuid("alice")
     bed.work(2 * LAG)
@@ -46,14 +47,18 @@ def test_the_account_waits_for_its_successor(namespace, successor):
         {"labels": {INSTANCE_LABEL: "other"}},
     ],
 )
-def test_an_object_that_may_not_inherit_holds_up_no_deletion(other):
+def test_account_is_deleted_after_delay_when_new_user_is_not_eligible_successor(other):
     bed = _pruned_then_applied(**other)
     bed.work(DELAY)
     assert not bed.directory.has_user("alice")
 
 
 def _moved_unseen(kind, spec, successor="team-b/second", new_spec=None, **metadata):
-    """Without a delay. With a watch for each namespace, the deletion can come first."""
+    """Delete an object that names a successor, and drop the ADDED event of team-b/second.
+
+    There is no deletion delay. With one watch per namespace, a real operator can also see the
+    deletion before it sees the successor.
+    """
     bed = FaultBed()
     bed.apply(kind, "first", spec)
     bed.annotate(kind, "first", "successor", successor)
@@ -66,7 +71,7 @@ def _moved_unseen(kind, spec, successor="team-b/second", new_spec=None, **metada
     return bed
 
 
-def test_a_group_waits_for_the_successor_that_it_names():
+def test_group_is_kept_for_named_successor_when_watch_event_is_dropped():
     bed = _moved_unseen(GROUP, {"displayName": "staff"})
     assert "is kept for LldapGroup team-b/second" in bed.message(GROUP, "first")
     bed.work(2 * LAG)
@@ -84,19 +89,19 @@ def test_a_group_waits_for_the_successor_that_it_names():
         {"labels": {INSTANCE_LABEL: "other"}},
     ],
 )
-def test_a_named_object_that_cannot_inherit_holds_up_no_deletion(other):
+def test_account_is_deleted_when_named_successor_is_missing_or_ineligible(other):
     assert not _moved_unseen(USER, SPEC, **other).directory.has_user("alice")
 
 
 @pytest.mark.parametrize("annotation", [DRY_RUN_ANNOTATION, PAUSED_ANNOTATION])
-def test_the_account_waits_for_a_named_successor_that_is_suspended(annotation):
+def test_account_is_kept_when_named_successor_is_paused_or_in_dry_run(annotation):
     bed = _moved_unseen(USER, SPEC, annotations={annotation: "true"})
     bed.work(2 * LAG)
     assert bed.directory.has_user("alice")
     assert "team-b/second" in bed.message(USER, "first")
 
 
-def test_deletions_that_are_due_together_share_one_list():
+def test_user_deletions_due_at_same_time_share_single_list_request():
     bed = FaultBed(deletion_delay_seconds=DELAY)
     names = [f"user{number}" for number in range(10)]
     for name in names:
@@ -111,7 +116,7 @@ def test_deletions_that_are_due_together_share_one_list():
     assert calls.count("api LIST team-a/lldapusers") == 1
 
 
-def test_a_successor_on_a_later_page_is_found(monkeypatch):
+def test_account_is_kept_when_successor_is_on_later_page_of_list(monkeypatch):
     monkeypatch.setattr("controller.harness.client.PAGE_SIZE", 1)
     bed = _pruned_then_applied()
     bed.work(DELAY + 30)

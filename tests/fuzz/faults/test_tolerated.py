@@ -1,4 +1,4 @@
-"""A late addUserToGroup excuses its own user in its own group, and nothing else."""
+"""Tests that a delayed addUserToGroup excuses only that user's extra membership in that group."""
 
 import pytest
 
@@ -32,5 +32,5 @@ def end(**members):
         pytest.param(end(red=["ann"]), end(), 3, id="the pair is lost"),
     ],
 )
-def test_only_the_pair_is_excused(expected, found, left):
+def test_late_add_user_to_group_excuses_only_that_extra_membership(expected, found, left):
     assert len(not_tolerated(PLAN, expected, found, GROUPS)) == left

@@ -1,8 +1,9 @@
-"""What may differ from the end of the undisturbed run, because it is promised no better.
+"""Lists the ways in which a run with faults may end differently from the run without faults.
 
-docs/reliability.md has the writes that land late. Besides: Retain, a release and a
-change of instance take the mark off without waiting for an lldap that does not answer, so that a
-mark that no object needs any more may stay.
+Most differences come from delayed writes; see "Late writes" in docs/reliability.md. In addition, an
+owner attribute may be left behind after a failed call to lldap. When an entry is retained or
+released, or its object moves to another instance, the operator tries to remove that attribute but
+does not wait for an unresponsive lldap.
 """
 
 import re
@@ -11,17 +12,18 @@ from tests.fuzz.faults.endstate import differences
 
 _STALE_MARK = (
     r"lldap (user|group) .*: attributes: kubernetes-owner: .* instead of None",
-    # The mark that stays says what the note would have said.
+    # If the owner attribute is left behind, the former-owner attribute is not written either.
     r"lldap (user|group) .*: attributes: kubernetes-former-owner: None instead of \[\['(?!taken).*",
 )
 
 _UNSEEN = {
-    # Nobody knew that the other group waits for this name: it takes it by a rename afterwards.
+    # The operator deletes the group `people` before it sees that another LldapGroup wants that
+    # name. The group `staff` is then renamed, instead of being left behind.
     "group-renamed-to-a-taken-name": (r"lldap group staff: None instead of .*",),
 }
-"""By the workload, what is so when an object or an edit of it was not seen in time."""
+"""The differences that are allowed if the operator sees an edit too late, by workload."""
 
-# The password itself is compared all the same.
+# These patterns excuse only the status. The account's actual password must still match.
 _PASSWORD_STATE = (
     r"LldapUser .*: status: passwordState: '(Changed|Unknown)' instead of 'Initial'",
     (
@@ -35,9 +37,10 @@ _LANDED = {
     "createGroupWithDetails": (r"lldap group .*: \{.*'uid of nobody'.*\} instead of None",),
     "updateUser": (
         r"lldap user .*: attributes: (?!kubernetes-owner).* instead of None",
-        # An older record replaced it: the grant is recorded anew, for an account that is a member.
+        # The delayed write restored an older record of grants. The operator records the grant
+        # again, but as `found` instead of `given`, because the account is already a member.
         r"(?:lldap user|LldapUser) .*grants: (\[.*) found (.*\]) instead of \1 given \2",
-        # An older record of the password replaced the present one.
+        # The delayed write replaced the password record with an older version.
         *_PASSWORD_STATE,
         r"lldap user .*: unfinished password: 'revoking' instead of None",
     ),
@@ -52,9 +55,10 @@ _LANDED = {
     "deleteUserAttribute": (r"lldap user .*: attributes: .*: None instead of .*",),
     "deleteGroupAttribute": (r"lldap group .*: attributes: .*: None instead of .*",),
 }
-"""By the operation that landed late, what stays of it."""
+"""The differences that a delayed write may leave behind, by lldap operation."""
 
-# Nothing tells a lock-out that lands late from what a person or an admin has done in lldap.
+# The operator cannot distinguish a delayed lock-out from a change that a user or an admin has made
+# in lldap, so it does not undo the lock-out.
 _REVOKED_LATE = {
     ("disabled-until-the-first-day", "lldap /auth/opaque/register/finish#1"): (
         r"lldap user .*: password: None instead of 'first-password'",
@@ -65,10 +69,11 @@ _REVOKED_LATE = {
         r"lldap user bob: links: \[\] instead of \['staff'\]",
     ),
 }
-"""By the workload that gives access back, and the call that takes it away."""
+"""The allowed differences, by the workload that restores access and the delayed revoking call."""
 
 _ORPHANED_SECRET = (r"Secret .*: \{.*'logs in': False\} instead of None",)
-# Without the right to delete it, its password is revoked and the event SecretLeft says so.
+# If the operator is forbidden to delete a generated Secret, it revokes the Secret's password and
+# emits the event SecretLeft.
 _LEFT_SECRET = (r"Secret .*: \{.*/password-revoked': 'true'.*\} instead of None",)
 
 LATE = frozenset({"late", "crash-late"})
@@ -76,7 +81,10 @@ _CRASHES = frozenset({"crash-before", "crash-after"})
 
 
 def not_tolerated(plan, expected, found, group_names):
-    """The differences of two ends that nothing in the plan excuses. `group_names` are by id."""
+    """Return the differences between two end states that the plan does not excuse.
+
+    `group_names` maps the ids of lldap's groups to their names.
+    """
     excuses = [*_UNSEEN.get(plan.workload, ()), *(e for f in plan.faults for e in _excused(f))]
     for fault in (each for each in plan.faults if each.do in LATE):
         excuses += _REVOKED_LATE.get((plan.workload, fault.at), ())
@@ -89,7 +97,10 @@ def not_tolerated(plan, expected, found, group_names):
 
 
 def _one_member_more(expected, user, group):
-    """The differences that this user in this group makes. A group that is gone is None."""
+    """Yield the differences from `expected` that adding `user` to `group` would cause.
+
+    `group` is None if the group no longer exists, and then nothing is yielded.
+    """
     if group is None:
         return
     added = {f"lldap user {user}": group, f"lldap group {group}": user}

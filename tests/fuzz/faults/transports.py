@@ -1,4 +1,4 @@
-"""The operator's ways to the two servers, each call and each watch event a point."""
+"""Injects faults into the operator's requests to lldap and the API server, and into watches."""
 
 from collections import deque
 
@@ -15,7 +15,7 @@ _NAMES = ("userId", "groupId", "name")
 
 
 def lldap_label(call):
-    """`lldap createUser alice`: what is called, and about whom."""
+    """Return a label with the call's operation and target, such as `lldap createUser alice`."""
     return f"lldap {call.operation} {_about(call)}".rstrip()
 
 
@@ -34,7 +34,7 @@ def _about(call):
 
 
 def lldap_hook(caller, injector):
-    """A hook that makes the calls of `caller` to points."""
+    """Return a hook for the sandbox's lldap that sends the calls of `caller` through `injector`."""
 
     def hook(call, forward):
         if call.caller != caller:
@@ -46,14 +46,18 @@ def lldap_hook(caller, injector):
 
 
 class FaultyApiTransport(InProcessTransport):
-    """To the sandbox's API server; `stale` gives a revision of a path so many changes ago."""
+    """A transport to the sandbox's API server that sends each request through the injector.
+
+    `stale(path, back)` must return the revision of a resource from before its last `back` changes.
+    """
 
     def __init__(self, server, injector, *, user, stale, now):
         super().__init__(server, user=user)
         self._injector = injector
         self._stale = stale
         self._now = now
-        self._lag = {}  # until when the watches of a path say nothing
+        # For each path, the time until which its watches deliver no events.
+        self._lag = {}
 
     def request(
         self, method, path, *, query=(), headers=NO_HEADERS, body=None, timeout, before_send=None
@@ -77,10 +81,11 @@ class FaultyApiTransport(InProcessTransport):
         return self._injector.carry_out(label, category, _API, forward)
 
     def _list(self, path, query, forward):
-        """A list; `stale` lets the watches that follow lag behind.
+        """Send a list request, and inject the fault that is planned for it.
 
-        It is also answered as it was so many changes ago, if an API server may do that: not if
-        the latest was asked for.
+        The fault `stale` silences the resource's next watches for `fault.seconds`. It also returns
+        the list from `fault.back` changes ago, but only if the request allows old data
+        (resourceVersion=0).
         """
 
         label = f"api LIST {short(path)}"
@@ -126,7 +131,7 @@ def _may_be_old(query):
 
 
 class _Refused:
-    """A watch that somebody answered in the server's stead."""
+    """A watch stream that contains only an injected response, such as a proxy's error page."""
 
     def __init__(self, answer):
         self.status, self.headers = answer.status, answer.headers
@@ -147,9 +152,9 @@ BOOKMARK_SECONDS = 60.0
 
 
 class FaultyStream:
-    """One watch, its events one a read, each a point.
+    """A watch stream that returns one event per read, and can inject a fault at each event.
 
-    Bookmarks come every minute, as from a real server: a silent watch would be noticed.
+    Like a real API server, it sends a bookmark every minute while there are no events.
     """
 
     def __init__(self, stream, what, injector, now, bookmark, *, held_until):
@@ -177,7 +182,7 @@ class FaultyStream:
         self._stream.close()
 
     def _quiet(self, piece):
-        """Nothing happened, or it is the end."""
+        """Handle an idle stream (None) or its end (b""), and send a bookmark if idle and due."""
         if piece is None and self._now() >= self._next_bookmark:
             self._next_bookmark = self._now() + BOOKMARK_SECONDS
             return self._bookmark()

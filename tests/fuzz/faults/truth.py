@@ -1,4 +1,4 @@
-"""Whether lldap is as an object asks: what Ready=True says, checked without the operator."""
+"""Checks that lldap really matches an object's spec when the operator reports Ready=True."""
 
 from controller.ownership.ownerattribute import OwnerAttribute
 from lldap.names import group_key, user_key
@@ -8,7 +8,7 @@ _COLUMNS = {"displayName": "display_name", "firstName": "first_name", "lastName"
 
 
 def untruths(stores, obj):
-    """What is not as the object asks; empty if Ready=True is true."""
+    """Return the ways in which lldap differs from `obj`. An empty list confirms Ready=True."""
     return _CHECKS[obj["kind"]](stores, obj)
 
 
@@ -84,7 +84,7 @@ def _attributes(spec, row):
 
 
 def _values(texts):
-    """As lldap compares them: an empty text is none, numbers are numbers."""
+    """Normalize attribute values as lldap does, by dropping empty strings and leading zeros."""
     return [str(int(t)) if t.lstrip("-").isdigit() else t for t in texts if t]
 
 
@@ -95,7 +95,9 @@ def _password(stores, obj, row):
     value, recorded = stores.secret_value(obj), status.get("passwordSecret") or {}
     secret = stores.secret(obj["metadata"]["namespace"], spec["passwordSecretRef"]["name"])
     if value is None or secret is None:
-        return []  # it went after it was read: the next event tells
+        # The Secret or its key was deleted after the operator read it. The watch event for that
+        # change will trigger another reconcile.
+        return []
     if recorded.get("resourceVersion") != secret["metadata"]["resourceVersion"]:
         return []
     good = stores.logs_in(row.columns["user_id"], value)
@@ -114,7 +116,7 @@ def _group(stores, obj):
 
 
 def is_virtual(obj):
-    """Whether it stands for a built-in group."""
+    """Return whether the LldapGroup represents one of lldap's built-in groups."""
     metadata = obj["metadata"]
     name = metadata["name"]
     return metadata["namespace"] == "lldap-system" and name.startswith("default--")

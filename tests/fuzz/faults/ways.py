@@ -1,4 +1,4 @@
-"""What a fault looks like from the operator's side: on its way to the API server and to lldap."""
+"""Builds the errors and responses that the operator receives when a fault is injected."""
 
 import orjson
 from urllib3 import HTTPHeaderDict
@@ -12,27 +12,27 @@ HTML = b"<html><head><title>Error</title></head><body>upstream</body></html>"
 
 
 class LldapWay:
-    """Inside a hook of the sandbox's lldap."""
+    """Builds errors and responses for a hook in the sandbox's lldap."""
 
     def lost(self, *, sent):
-        """The connection broke; before the request went out, or after."""
+        """Return the error for a broken connection. `sent` says whether the request went out."""
         return ConnectionLostError(sent=sent)
 
     def late(self):
-        """No answer came in time."""
+        """Return the error for a request that was sent but timed out."""
         return ConnectionLostError(sent=True)
 
     def answer(self, status, body, content_type):
-        """Somebody answers in the server's stead."""
+        """Return a made-up response, such as a proxy would send in place of lldap."""
         return Response(status, [("content-type", content_type)], body)
 
     def changed(self, answer, change):
-        """The server's own answer with another body."""
+        """Return lldap's response `answer` with the function `change` applied to its body."""
         return answer._replace(body=change(answer.body))
 
 
 class ApiWay:
-    """Inside the transport to the sandbox's API server."""
+    """Builds errors and responses for the transport to the sandbox's API server."""
 
     def lost(self, *, sent):
         return ConnectionFailed("the connection was lost", sent=sent)
@@ -54,7 +54,10 @@ _LOCKS = {
 
 
 def database_busy(lock, path):
-    """What lldap answers when its database gives way to another transaction, by recordings."""
+    """Return the status, body and content type of lldap's response to a database lock.
+
+    The texts come from recorded responses of lldap.
+    """
     text = f"Database error: `Execution Error: error returned from database: {_LOCKS[lock]}`"
     if path.startswith("/auth/"):
         return 500, f"`{text}`".encode(), "text/plain"
@@ -63,7 +66,7 @@ def database_busy(lock, path):
 
 
 def status_body(code, reason):
-    """A Status of the API server."""
+    """Return the JSON body of a Kubernetes `Status` that reports a failure."""
     return orjson.dumps(
         {
             "kind": "Status",

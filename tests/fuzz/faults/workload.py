@@ -1,4 +1,4 @@
-"""Workloads: what people do, and from which moment on faults may come."""
+"""Defines and registers workloads, the short scenarios into which faults are injected."""
 
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
@@ -11,12 +11,14 @@ Play = Callable[[FaultBed], Iterator[None]]
 
 @dataclass(frozen=True, slots=True)
 class Workload:
-    """One operation.
+    """A short scenario, such as the creation of a user.
 
-    `play` is a generator: what it does before its first `yield` is prepared undisturbed and comes
-    to rest; then the faults of a plan are armed. At each further `yield` time passes for the
-    operator to work, whether it is done with what was asked or not. Without `rests` the operator
-    is not looked at any more once the end is reached: it has lost what it needs to rest.
+    `play` is a generator function. The code before its first `yield` is the setup, which runs
+    without faults. The plan's faults are armed after the setup. At each later `yield`, the operator
+    runs for a few seconds, and the workload continues even if the operator has not finished.
+
+    `rests=False` skips the final check that the operator stops writing. It is for workloads that
+    delete something that the operator needs, such as its CRDs.
     """
 
     name: str
@@ -29,9 +31,11 @@ REGISTRY = {}
 
 
 def workload(*, each=(), rests=True, **options):
-    """Register a function as a workload, or as one for `each` value of its second argument.
+    """Return a decorator that registers a generator function as a workload.
 
-    `options` are those of FaultBed.
+    The workload is named after the function, with hyphens for underscores. With `each`, one
+    workload is registered for each value, which is passed as the second argument and appended to
+    the name. `options` are passed to FaultBed.
     """
 
     def register(play):

@@ -1,4 +1,4 @@
-"""LldapAttributeSchema."""
+"""Workloads that create, delete and hand over LldapAttributeSchema objects."""
 
 from tests.fuzz.faults.workload import workload
 from tests.fuzz.faults.workloads.users import foreign

@@ -1,4 +1,4 @@
-"""Conflict, hand-over and adoption of users and groups."""
+"""Workloads for name conflicts, hand-overs and the adoption of accounts and groups."""
 
 from controller.configuration.values import Adoption
 from tests.fuzz.faults.workload import workload
@@ -9,7 +9,7 @@ REFERENCE = {"name": "pw", "key": "password"}
 
 
 def _two(bed, namespace, policy=None):
-    """Two objects that claim alice; the second one in `namespace`."""
+    """Create two LldapUsers for the username alice, the second of them in `namespace`."""
     foreign(bed)
     first = {} if policy is None else {"deletionPolicy": policy}
     bed.user("alice", **first)

@@ -1,4 +1,4 @@
-"""What the workloads about access share."""
+"""Constants and setup functions that the workloads about access share."""
 
 import datetime
 
@@ -16,7 +16,7 @@ def alice(bed, policy="Ignore", namespace="", secret="pw", **spec):
 
 
 def log_in(bed, policy):
-    """Alice opens a session; where the policy lets her, with a password of her own."""
+    """Open a session for alice. Under InitialOnly and Ignore, she first sets her own password."""
     bed.work(2)
     if policy in {"InitialOnly", "Ignore"}:
         bed.lldap.set_password("alice", OWN)
@@ -29,5 +29,5 @@ def edit_admins(bed, **spec):
 
 
 def in_seconds(bed, seconds):
-    """A value for spec.expiresAt."""
+    """Return the time `seconds` from now, formatted for spec.expiresAt."""
     return (bed.clock.now() + datetime.timedelta(seconds=seconds)).strftime("%Y-%m-%dT%H:%M:%SZ")

@@ -1,4 +1,4 @@
-"""What deleting an object means."""
+"""Workloads that delete objects under each deletion policy, or delete CRDs and namespaces."""
 
 from tests.fuzz.faults.workload import workload
 from tests.fuzz.faults.workloads.users import foreign
@@ -110,7 +110,7 @@ def one_of_each(bed):
 
 @workload(rests=False)
 def crds_deleted(bed):
-    """An uninstall: everything stays in lldap."""
+    """Delete the CRDs. This counts as an uninstall, so nothing may be deleted in lldap."""
     one_of_each(bed)
     yield
     for plural in ("lldapusers", "lldapgroups", "lldapmemberships", "lldapattributeschemas"):
@@ -122,7 +122,7 @@ def crds_deleted(bed):
 
 @workload(rests=False)
 def operators_namespace_deleted(bed):
-    """An uninstall as well."""
+    """Delete the operator's namespace, then the objects. This counts as an uninstall."""
     one_of_each(bed)
     yield
     bed.admin.delete("/api/v1/namespaces/lldap-system")
@@ -134,7 +134,7 @@ def operators_namespace_deleted(bed):
 
 @workload()
 def tenants_namespace_deleted(bed):
-    """No uninstall: what its objects stood for goes with them."""
+    """Delete a tenant's namespace. This is not an uninstall, so its lldap entries are deleted."""
     one_of_each(bed)
     bed.user("bob", "team-b")
     yield

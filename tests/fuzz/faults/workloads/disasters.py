@@ -1,4 +1,4 @@
-"""What happens to lldap as a whole: restored, installed anew, upgraded; the operator demoted."""
+"""Workloads in which lldap is restored, reinstalled or upgraded, or demotes the operator."""
 
 from tests.fuzz.faults.workload import workload
 
@@ -16,7 +16,7 @@ def _people(bed):
 
 @workload()
 def lldap_restored_to_an_older_state(bed):
-    """What was made, changed and deleted since comes again."""
+    """Restore an old backup of lldap, so that the operator has to repeat its later changes."""
     _people(bed)
     bed.user("gone")
     bed.settle()
@@ -30,7 +30,7 @@ def lldap_restored_to_an_older_state(bed):
 
 @workload()
 def lldap_installed_anew(bed):
-    """An empty database, another uuid of the server."""
+    """Reinstall lldap, which empties its database and changes the uuid that identifies it."""
     _people(bed)
     yield
     bed.lldap.reinstall()
@@ -38,7 +38,7 @@ def lldap_installed_anew(bed):
 
 @workload()
 def lldap_upgraded(bed):
-    """It speaks another version of OPAQUE from now on."""
+    """Upgrade lldap to another version of the OPAQUE protocol, then change a password."""
     _people(bed)
     yield
     bed.lldap.upgrade()
@@ -47,7 +47,7 @@ def lldap_upgraded(bed):
 
 @workload()
 def operator_demoted_and_promoted(bed):
-    """Without its rights it changes nothing, and says so; with them it goes on."""
+    """Remove the operator's account from lldap_admin, edit objects, and add the account back."""
     _people(bed)
     yield
     bed.directory.remove("admin", "lldap_admin")

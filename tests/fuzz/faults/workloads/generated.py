@@ -1,4 +1,4 @@
-"""The Secrets of passwordPolicy Generate."""
+"""Workloads for the Secrets that the operator creates under passwordPolicy Generate."""
 
 from tests.fuzz.faults.bed import NEW, OLD
 from tests.fuzz.faults.workload import workload

@@ -1,4 +1,4 @@
-"""LldapGroup: create, update, rename, built-in."""
+"""Workloads that create, update, rename and delete LldapGroups, including built-in groups."""
 
 from controller.api import API_VERSION
 from tests.fuzz.faults.workload import workload
@@ -8,7 +8,7 @@ KIND = "LldapGroup"
 
 
 def _named(bed, name, **spec):
-    """The object `team` with another displayName."""
+    """Apply the LldapGroup `team` with `name` as its displayName."""
     bed.apply(KIND, "team", {"displayName": name, **spec})
 
 
@@ -101,7 +101,7 @@ def built_in_group_edited_and_deleted(bed):
 
 @workload()
 def object_of_a_built_in_group(bed):
-    """Refused, and gone without a trace."""
+    """Apply a tenant's LldapGroup for lldap_admin, which the operator refuses, then delete it."""
     foreign(bed)
     yield
     bed.group("lldap_admin")
@@ -121,7 +121,7 @@ def group_created_again(bed):
 
 @workload()
 def group_generated(bed):
-    """Made with a field that is null: the same as without."""
+    """Create an LldapGroup with `attributes: null`, which is the same as omitting the field."""
     foreign(bed)
     yield
     bed.admin.post(

@@ -1,4 +1,4 @@
-"""Objects that come from, or go to, the operator of another instance."""
+"""Workloads that move objects between operator instances by changing the instance label."""
 
 from controller.api import INSTANCE_LABEL
 from tests.fuzz.faults.workload import workload
@@ -56,7 +56,7 @@ def attribute_goes_to_another_instance(bed):
 
 @workload()
 def user_held_by_another_instance(bed):
-    """Its operator has not let go of it; at last somebody clears what it recorded."""
+    """Relabel an LldapUser that another instance has not released, then clear status.instance."""
     foreign(bed)
     bed.user("alice", labels={INSTANCE_LABEL: "beside"})
     bed.settle()

@@ -1,4 +1,4 @@
-"""LldapMembership: create, delete, other ends, hand-over."""
+"""Workloads for LldapMemberships and spec.groups, including changes to the user or the group."""
 
 from tests.fuzz.faults.bed import GONE_SECONDS
 from tests.fuzz.faults.workload import workload
@@ -68,7 +68,7 @@ def membership_removed_in_lldap(bed):
 
 @workload()
 def membership_follows_a_renamed_group(bed):
-    """First the new memberships, then the old ones are deleted."""
+    """Rename a group, add an LldapMembership for the new name, then delete the old membership."""
     _ends(bed)
     bed.membership("alice", "staff")
     yield
@@ -81,7 +81,7 @@ def membership_follows_a_renamed_group(bed):
 
 @workload()
 def membership_means_another_group(bed):
-    """Its group's name goes to another group: the old edge goes, the new one comes."""
+    """Give a group's name to a new group, so that its member moves to the new group."""
     _ends(bed)
     bed.membership("alice", "staff")
     yield
@@ -92,7 +92,7 @@ def membership_means_another_group(bed):
 
 @workload()
 def membership_of_a_group_that_gives_its_name_away(bed):
-    """All at once: the group is renamed, a new one has its name, and who is in both is said."""
+    """In one step, rename a group, reuse its old name, and ask for alice to be in both groups."""
     _ends(bed)
     bed.membership("alice", "staff")
     yield
@@ -139,7 +139,8 @@ def membership_of_a_built_in_group(bed):
     yield
     bed.membership("alice", "lldap_password_manager", "lldap-system")
     yield
-    # Only a grant that was made leaves the record of an open session.
+    # Wait until alice is a member. Otherwise a fault could make the operator skip the grant, and
+    # the end state would lack the note in her record of grants that a session may be open.
     bed.work(GONE_SECONDS, until=lambda: bed.directory.members("lldap_password_manager"))
     bed.delete(KIND, "alice-lldap-password-manager", "lldap-system")
 
@@ -196,7 +197,10 @@ def membership_deleted_that_the_user_asks_for(bed):
 
 @workload()
 def exact_members(bed):
-    """Who is in the group by hand is taken out, who has a membership by then stays."""
+    """Turn on exactMembers for a group whose members were added by hand.
+
+    bob is removed. alice ends up as a member, because she gets an LldapMembership.
+    """
     _ends(bed)
     bed.user("bob")
     bed.settle()

@@ -1,4 +1,4 @@
-"""spec.includeGroups of an LldapGroup."""
+"""Workloads for nested groups, which an LldapGroup declares in spec.includeGroups."""
 
 from tests.fuzz.faults.workload import workload
 from tests.fuzz.faults.workloads.common import GROUP, alice
@@ -42,7 +42,7 @@ def included_group_left_by_one_who_is_named_too(bed):
 
 @workload()
 def included_groups_exchanged(bed):
-    """Of accounts that have no object."""
+    """Replace one included group with another. Their members have no LldapUser."""
     _nested(bed)
     bed.group("friends")
     bed.settle()

@@ -1,4 +1,4 @@
-"""spec.disabled and spec.expiresAt."""
+"""Workloads that end and restore access through spec.disabled and spec.expiresAt."""
 
 from tests.fuzz.faults.bed import NEW
 from tests.fuzz.faults.workload import workload
@@ -6,7 +6,7 @@ from tests.fuzz.faults.workloads.common import FIRST, OWN, USER, alice, in_secon
 from tests.fuzz.faults.workloads.users import foreign
 
 ENABLED = {"Manage": FIRST, "Generate": NEW, "InitialOnly": None, "Ignore": None}
-"""By the policy, the password of an account that was disabled."""
+"""The password that a re-enabled account has under each policy. None means no known password."""
 LOCKED_OUT = {"groups": [], "password": None, "token": "none"}
 
 
@@ -41,7 +41,7 @@ def enabled_under(bed, policy):
 
 @workload(whole_seconds=True)
 def disabled_and_enabled_at_once(bed):
-    """Disabling may be half done."""
+    """Enable a user again while the lock-out of the account may be only partly done."""
     foreign(bed)
     alice(bed, "Manage")
     yield

@@ -1,4 +1,4 @@
-"""LldapUser's password under the three policies."""
+"""Workloads that set, change and reset an LldapUser's password under different policies."""
 
 from tests.fuzz.faults.workload import workload
 from tests.fuzz.faults.workloads.users import foreign
@@ -11,7 +11,7 @@ def _user(bed, policy, **spec):
 
 
 def _own_password(bed):
-    """As its owner does, in lldap's own page."""
+    """Change alice's password directly in lldap, as she would in the web UI."""
     bed.lldap.set_password("alice", "alice's own password")
 
 
@@ -89,7 +89,7 @@ def initial_password_where_dates_are_whole_seconds(bed):
 
 @workload()
 def initial_password_changed_by_its_user(bed):
-    """Neither the person's own choice nor another Secret is undone or followed."""
+    """Under InitialOnly, alice's own password must survive changes to the Secret and the spec."""
     foreign(bed)
     bed.secret("pw", b"first-password")
     _user(bed, "InitialOnly")
@@ -195,5 +195,6 @@ def key_of_lldap_changed(bed):
     yield
     bed.lldap.change_key()
     bed.safety.stores.forget_passwords()
-    bed.safety.guard("admin")  # A new key comes with a new registration of its password.
+    # Changing lldap's key also sets admin's password again, so take a new copy of that account.
+    bed.safety.guard("admin")
     bed.expect("alice", password="first-password")

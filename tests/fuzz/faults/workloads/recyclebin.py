@@ -1,4 +1,4 @@
-"""LLDAP_RECYCLE_BIN_SECONDS, and taking back what was retained."""
+"""Workloads for the recycle bin (LLDAP_RECYCLE_BIN_SECONDS) and for re-adopting retained groups."""
 
 from tests.fuzz.faults.bed import OLD
 from tests.fuzz.faults.workload import workload

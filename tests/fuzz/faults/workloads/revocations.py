@@ -1,4 +1,7 @@
-"""What is taken out of spec.groups, and the table of deletions in docs/reference/access.md."""
+"""Workloads that revoke groups by editing spec.groups or by deleting objects.
+
+The expected results of deletions follow the table in docs/reference/access.md.
+"""
 
 from tests.fuzz.faults.bed import OLD
 from tests.fuzz.faults.workload import workload
@@ -25,7 +28,7 @@ def groups_exchanged(bed):
 
 @workload()
 def groups_given_and_taken_at_once(bed):
-    """The grant may be half done."""
+    """Remove a group from spec.groups while the operator may still be adding the user to it."""
     _groups(bed)
     alice(bed)
     yield
@@ -47,7 +50,10 @@ def groups_taken_while_the_secret_is_missing(bed):
 
 @workload()
 def groups_taken_after_a_restore(bed):
-    """Nothing is left but the record in lldap."""
+    """Recreate the LldapUser with one group fewer, as after a restore of the cluster.
+
+    Only the record of grants in lldap still shows that the operator granted the other group.
+    """
     _groups(bed)
     alice(bed, groups=["staff", "family"])
     yield
@@ -136,7 +142,8 @@ def everything_deleted_and_retained(bed):
 def user_with_groups_deleted_in_an_uninstall(bed):
     _groups(bed)
     alice(bed, "Generate", groups=["staff"])
-    # The operator's Pod keeps its namespace from ending; here a Secret does.
+    # In a real cluster, the operator's Pod keeps its namespace in Terminating for a while. Here a
+    # Secret with a finalizer has the same effect.
     bed.secret("held", "x", SYSTEM)
     bed.merge("Secret", "held", {"metadata": {"finalizers": ["example.org/held"]}}, SYSTEM)
     yield

@@ -1,4 +1,4 @@
-"""The sessions of an account that loses its rights in lldap."""
+"""Workloads in which an lldap admin loses privileges, so that open sessions must be ended."""
 
 from tests.fuzz.faults.workload import workload
 from tests.fuzz.faults.workloads.common import (
@@ -86,7 +86,7 @@ def admin_for_an_afternoon(bed):
 
 @workload()
 def admin_made_by_hand_taken_out(bed):
-    """No grant was ever recorded."""
+    """Use exactMembers to remove an admin who was added by hand and so has no recorded grant."""
     foreign(bed)
     alice(bed, "Manage")
     bed.settle()

@@ -1,4 +1,4 @@
-"""spec.allowedNamespaces of an LldapGroup."""
+"""Workloads that share an LldapGroup with other namespaces through spec.allowedNamespaces."""
 
 from tests.fuzz.faults.bed import NEW
 from tests.fuzz.faults.workload import workload

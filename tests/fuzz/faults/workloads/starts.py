@@ -1,4 +1,4 @@
-"""The operator starts on what is there already: each of its first calls is a point."""
+"""Workloads that restart the operator, so that faults are injected into its startup calls."""
 
 from tests.fuzz.faults.workload import workload
 from tests.fuzz.faults.workloads.deletions import one_of_each
@@ -9,7 +9,7 @@ USER = "LldapUser"
 
 @workload()
 def operator_started(bed):
-    """With nothing to do."""
+    """Restart the operator when lldap already matches all objects."""
     one_of_each(bed)
     yield
     bed.start()
@@ -17,7 +17,7 @@ def operator_started(bed):
 
 @workload()
 def operator_started_late(bed):
-    """With something of everything to do."""
+    """Restart the operator after lldap, a Secret and several objects have changed."""
     one_of_each(bed)
     bed.secret("pw", b"first-password")
     bed.user("bob", passwordPolicy="Manage", passwordSecretRef={"name": "pw", "key": "password"})
@@ -32,7 +32,7 @@ def operator_started_late(bed):
 
 @workload()
 def operator_started_on_an_empty_lldap(bed):
-    """As after an installation."""
+    """Restart the operator with only LldapUser objects, as in a new installation."""
     foreign(bed)
     bed.user("alice")
     bed.user("bob", displayName="Bob")

@@ -1,4 +1,4 @@
-"""LLDAP_DELETION_DELAY_SECONDS, and the annotation that names a successor."""
+"""Workloads for hand-overs through the deletion delay or the `successor` annotation."""
 
 from tests.fuzz.faults.bed import OLD
 from tests.fuzz.faults.workload import workload
@@ -48,7 +48,7 @@ def group_pruned_before_its_successor_is_applied(bed):
 
 @workload()
 def user_moved_to_its_successor(bed):
-    """It keeps its password, and loses the groups of the namespace that it has left."""
+    """Move alice to another namespace. She keeps her password, but loses her old groups."""
     _member(bed, "Ignore")
     bed.lldap.set_password("alice", OWN)
     yield

@@ -1,10 +1,10 @@
-"""LldapUser: create, update, drift, attributes, annotations."""
+"""Workloads that create, update and annotate LldapUsers, or change their accounts in lldap."""
 
 from tests.fuzz.faults.workload import workload
 
 
 def foreign(bed):
-    """People and groups made by hand, whom no object of this run may touch."""
+    """Create the unmanaged user ceo and group board, and forbid changes to ceo and admin."""
     bed.directory.make_user("ceo")
     bed.directory.make_group("board", "ceo")
     bed.safety.guard("ceo", "admin")
@@ -19,14 +19,14 @@ def user_created(bed):
 
 @workload()
 def first_user_of_a_new_lldap(bed):
-    """The mark's attributes are made on the way."""
+    """Create the first user, for whom the operator must add the owner attribute to the schema."""
     yield
     bed.user("alice", lastName="Liddell")
 
 
 @workload()
 def user_with_attributes_created(bed):
-    """The user comes before its schema."""
+    """Apply an LldapUser before the LldapAttributeSchema of its attribute exists."""
     foreign(bed)
     yield
     bed.user("alice", attributes=[{"name": "room", "value": ["12"]}])
@@ -140,7 +140,7 @@ def spec_refused_by_lldap_and_corrected(bed):
 
 @workload()
 def values_declared_and_dropped(bed):
-    """What the object set and names no more goes; what somebody else set stays."""
+    """Add values to the spec and remove them again. A value that was set by hand must stay."""
     foreign(bed)
     bed.schema("room")
     bed.schema("phone")
