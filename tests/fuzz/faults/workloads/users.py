@@ -110,7 +110,7 @@ def paused_and_resumed(bed):
 
 
 @workload()
-def is_full_reconcile_requested(bed):
+def full_pass_asked(bed):
     foreign(bed)
     bed.secret("pw", b"first-password")
     bed.user(
