@@ -1,4 +1,4 @@
-"""`export` of an lldap that is served over HTTP, without a cluster."""
+"""Helpers that run `export` against a simulated lldap over HTTP, without a cluster."""
 
 from sandbox.lldap.http import LldapServer
 from tests.support.bed import ADMIN_PASSWORD, Bed
@@ -17,7 +17,10 @@ def exported(url, *arguments, **environ):
 
 
 def peopled(**rules):
-    """The operator has not run yet, so lldap lacks the owner attribute."""
+    """Return a test bed and its lldap directory, with an admin, a user and a group.
+
+    The operator has not run yet, so lldap's schema lacks the owner attribute.
+    """
     bed = Bed(**rules)
     directory = Directory(bed)
     directory.make_user("boss", "lldap_admin")

@@ -1,4 +1,4 @@
-"""`adopt` writes files that say what deleting them does."""
+"""Tests of the manifests that `adopt` writes, above all of their `deletionPolicy`."""
 
 import io
 from pathlib import Path
@@ -50,7 +50,7 @@ def apply(bed):
     wait(bed)
 
 
-def test_deleting_a_file_does_what_it_says(bed):
+def test_adopt_gives_people_deletion_policy_delete_and_admins_and_applications_retain(bed):
     Directory(bed).make_attribute("room")
     code, said = run(bed, "adopt")
     assert (code, "logged in" in said) == (0, False)
@@ -70,7 +70,7 @@ def test_deleting_a_file_does_what_it_says(bed):
     assert Directory(bed).members("lldap_strict_readonly") == {"gitea"}
 
 
-def test_without_the_guards_all_is_retained_and_no_folder_is_converted(bed):
+def test_adopt_writes_retain_everywhere_without_deletion_safeguards(bed):
     assert "All new files say Retain" in run(bed, "adopt", environ=settings_of(bed))[1]
     assert policies() == dict.fromkeys(ADOPTED, "Retain")
     assert run(bed, "adopt --add-policies", environ=settings_of(bed))[0] == 2
@@ -80,11 +80,11 @@ def test_without_the_guards_all_is_retained_and_no_folder_is_converted(bed):
     ("names", "code", "written"),
     [("BOB", 0, {"bob", "family"}), ("Family gitea", 0, {"family", "gitea"}), ("b*", 1, set())],
 )
-def test_names_are_exact(bed, names, code, written):
+def test_adopt_selects_by_name_ignoring_case_and_expands_no_wildcards(bed, names, code, written):
     assert (run(bed, f"adopt {names}")[0], texts().keys()) == (code, written)
 
 
-def test_policies_are_added_only_when_asked_and_nothing_else_changes(bed):
+def test_adopt_add_policies_only_adds_missing_deletion_policies_to_existing_files(bed):
     run(bed, "export --undeclared --access-only")
     run(bed, "adopt")
     assert policies() == dict.fromkeys(ADOPTED)
@@ -111,7 +111,7 @@ def without_policy(text):
     return "".join(each for each in text.splitlines(keepends=True) if "deletionPolicy" not in each)
 
 
-def test_objects_of_one_file_are_edited_in_turn_and_a_variable_stays(bed):
+def test_set_field_edits_two_objects_in_one_file_and_refuses_to_replace_variable(bed):
     servers = BedServers(bed)
     alice, bob = (adopted_user(servers, each, None, None).manifest for each in ("alice", "bob"))
     text = alice.text() + bob.text().replace("username: bob", "username: ${WHO} # private")
@@ -128,7 +128,7 @@ def test_objects_of_one_file_are_edited_in_turn_and_a_variable_stays(bed):
 
 @pytest.mark.parametrize("flags", [["--access-only", "--deletion-policy=Delete"], []])
 @pytest.mark.parametrize("seen", [{}, {"cluster": False}])
-def test_no_later_export_makes_an_admin_for_an_afternoon_one_for_ever(bed, flags, seen):
+def test_repeated_export_does_not_make_expiring_admin_membership_permanent(bed, flags, seen):
     run(bed, "adopt")
     apply(bed)
     bed.membership("bob", "lldap_admin", expiresAt="2030-01-01T00:15:00Z")
@@ -141,7 +141,7 @@ def test_no_later_export_makes_an_admin_for_an_afternoon_one_for_ever(bed, flags
     assert "bob" not in Directory(bed).members("lldap_admin")
 
 
-def test_a_disabled_account_stays_so_and_gets_its_own_address_back(bed):
+def test_adopt_keeps_disabled_account_disabled_and_writes_original_email(bed):
     bed.user("bob", disabled=True, deletionPolicy="Retain")
     wait(bed)
     bed.delete("LldapUser", "bob")
@@ -153,7 +153,7 @@ def test_a_disabled_account_stays_so_and_gets_its_own_address_back(bed):
     assert "email: bob@example.org" in texts()["bob"]
 
 
-def test_what_another_cluster_owns_is_named_and_gets_no_file(bed):
+def test_adopt_reports_and_skips_account_owned_by_another_cluster(bed):
     Directory(bed).make_user(
         "kim", "family", owner_attr=owner_attr("1234", "kim", "people", cluster="old")
     )
@@ -161,7 +161,7 @@ def test_what_another_cluster_owns_is_named_and_gets_no_file(bed):
     assert policies() == ADOPTED
 
 
-def test_the_copy_of_a_paused_object_stays_paused(bed):
+def test_export_keeps_paused_annotation_of_existing_object(bed):
     bed.user("bob")
     wait(bed)
     bed.annotate("LldapUser", "bob", "paused")

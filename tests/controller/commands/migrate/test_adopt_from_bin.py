@@ -1,4 +1,4 @@
-"""`adopt NAME` writes the file that restores an entry of the recycle bin."""
+"""Tests that `adopt NAME` writes a manifest that restores a deleted account or group."""
 
 from pathlib import Path
 
@@ -23,7 +23,7 @@ early_and_late = pytest.mark.parametrize("seconds", [30, PAST_THE_DELAY])
 
 
 def lose(cli_bed, *names, seconds=30):
-    """Delete the files and their objects. Return the files' texts."""
+    """Delete the named manifests and their objects, wait, and return each file's text by path."""
     texts = {e: e.read_text() for name in names for e in Path().rglob(f"{name}.yaml")}
     for path, text in texts.items():
         body = yaml.safe_load(text)
@@ -33,7 +33,7 @@ def lose(cli_bed, *names, seconds=30):
     return texts
 
 
-def test_during_a_hold_the_same_files_come_back_and_save_the_passwords(cli_bed):
+def test_adopt_rewrites_lost_files_and_passwords_survive_during_held_deletion(cli_bed):
     cli_bed.web_ui.make_group("chess", "bob")
     texts = lose(cli_bed, "bob", "carol", "dave", "family", seconds=PAST_THE_DELAY)
     said = cli_bed.must("adopt --output accounts")
@@ -47,7 +47,7 @@ def test_during_a_hold_the_same_files_come_back_and_save_the_passwords(cli_bed):
     assert "bob" in cli_bed.web_ui.members("family") & cli_bed.web_ui.members("chess")
 
 
-def test_after_the_delay_the_account_comes_back_and_the_losses_are_named(cli_bed):
+def test_adopt_restores_account_and_reports_lost_password_after_deletion_delay(cli_bed):
     cli_bed.web_ui.make_group("chess", "bob")
     before = cli_bed.bed.operator.directory.client.user("bob")
     lose(cli_bed, "bob", seconds=PAST_THE_DELAY)
@@ -61,7 +61,9 @@ def test_after_the_delay_the_account_comes_back_and_the_losses_are_named(cli_bed
 
 @early_and_late
 @pytest.mark.parametrize("recreates", ["false", "true"])
-def test_a_leaver_stays_disabled(cli_bed, seconds, recreates):
+def test_adopt_keeps_disabled_account_disabled_when_restoring_from_recycle_bin(
+    cli_bed, seconds, recreates
+):
     setting = {"LLDAP_RECREATE_DELETED_ACCOUNTS": recreates}
     restart(cli_bed.bed, **setting)
     cli_bed.must("disable bob --yes --output accounts")
@@ -73,7 +75,9 @@ def test_a_leaver_stays_disabled(cli_bed, seconds, recreates):
 
 
 @early_and_late
-def test_an_application_keeps_its_namespace_secret_and_expiry(cli_bed, seconds):
+def test_adopt_restores_application_account_with_original_namespace_secret_and_expiry(
+    cli_bed, seconds
+):
     spec = {
         "username": "svc-wiki",
         "email": "wiki@example.org",
@@ -96,7 +100,7 @@ def test_an_application_keeps_its_namespace_secret_and_expiry(cli_bed, seconds):
 
 
 @early_and_late
-def test_a_group_comes_back_with_its_members(cli_bed, seconds):
+def test_adopt_restores_deleted_group_with_its_members(cli_bed, seconds):
     cli_bed.web_ui.add("alice", "family")
     cli_bed.bed.merge(GROUP, "family", {"spec": {"deletionPolicy": "Delete"}})
     lose(cli_bed, "family", seconds=seconds)
@@ -106,7 +110,7 @@ def test_a_group_comes_back_with_its_members(cli_bed, seconds):
     assert not in_bin(cli_bed.bed)
 
 
-def test_a_file_that_still_exists_is_left_as_it_is(cli_bed):
+def test_adopt_from_recycle_bin_leaves_existing_file_unchanged(cli_bed):
     text = cli_bed.file("bob").read_text()
     cli_bed.delete("bob")
     wait(cli_bed.bed, PAST_THE_DELAY)
@@ -114,7 +118,7 @@ def test_a_file_that_still_exists_is_left_as_it_is(cli_bed):
     assert cli_bed.file("bob").read_text() == text
 
 
-def test_no_second_object_is_written_for_an_entry(cli_bed):
+def test_adopt_from_recycle_bin_fails_if_another_object_has_the_username(cli_bed):
     lose(cli_bed, "bob", seconds=PAST_THE_DELAY)
     cli_bed.bed.user("bob")
     assert "LldapUser people/bob names it" in cli_bed.must(ADOPT_BOB, 1)
@@ -122,7 +126,7 @@ def test_no_second_object_is_written_for_an_entry(cli_bed):
 
 
 @pytest.mark.parametrize("order", ["person first", "group first", "group long before"])
-def test_a_retained_group_is_still_taken_from_a_person_whose_file_drops_it(cli_bed, order):
+def test_removing_retained_group_from_spec_groups_still_removes_membership(cli_bed, order):
     def drop():
         cli_bed.bed.merge(USER, "bob", {"spec": {"groups": None}})
 
@@ -138,7 +142,7 @@ def test_a_retained_group_is_still_taken_from_a_person_whose_file_drops_it(cli_b
     assert cli_bed.web_ui.members("family") == {"carol", "dave"}
 
 
-def test_retained_groups_count_towards_a_mass_deletion(cli_bed):
+def test_deleting_retained_groups_counts_towards_mass_deletion_limit(cli_bed):
     cli_bed.web_ui.make_group("chess", "bob")
     cli_bed.must("adopt --output accounts")
     cli_bed.must("create group choir --output accounts")

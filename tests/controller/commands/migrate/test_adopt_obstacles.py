@@ -1,4 +1,8 @@
-"""`adopt` after a lost file, in a namespace that may not adopt, and with an unreadable owner."""
+"""Tests of `adopt` in three difficult cases.
+
+A group's manifest was lost, the target namespace is not allowed to adopt, or the owner attribute in
+lldap has a malformed value.
+"""
 
 from pathlib import Path
 
@@ -20,7 +24,7 @@ def lose_including_group(cli_bed, policy="Retain"):
 @pytest.mark.parametrize(
     ("name", "policy"), [("", "Retain"), ("media", "Retain"), ("media", "Delete")]
 )
-def test_adopt_writes_include_groups_of_a_group_whose_file_was_lost(cli_bed, name, policy):
+def test_adopt_restores_include_groups_when_group_file_was_lost(cli_bed, name, policy):
     lose_including_group(cli_bed, policy)
     assert "applying its manifest" not in cli_bed.must(f"adopt {name} --output accounts")
     assert yaml.safe_load(MEDIA.read_text())["spec"]["includeGroups"] == ["family"]
@@ -28,7 +32,7 @@ def test_adopt_writes_include_groups_of_a_group_whose_file_was_lost(cli_bed, nam
     assert cli_bed.web_ui.members("media") == {"bob", "carol", "dave"}
 
 
-def test_adopt_names_people_who_joined_or_left_the_included_group_meanwhile(cli_bed):
+def test_adopt_reports_users_who_joined_or_left_included_group_while_file_was_lost(cli_bed):
     lose_including_group(cli_bed)
     cli_bed.web_ui.make_user("erin", "family")
     cli_bed.file("bob").write_text(cli_bed.file("bob").read_text().replace("- family", "[]"))
@@ -41,7 +45,7 @@ def test_adopt_names_people_who_joined_or_left_the_included_group_meanwhile(cli_
     assert cli_bed.web_ui.members("media") == {"carol", "dave", "erin"}
 
 
-def test_adopt_writes_nothing_if_the_folders_namespace_may_not_adopt(cli_bed):
+def test_adopt_writes_nothing_if_target_namespace_is_not_allowed_to_adopt(cli_bed):
     cli_bed.web_ui.make_user("walt", "lldap_admin")
     cli_bed.web_ui.make_user("plain")
     cli_bed.web_ui.make_group("chess", "bob")
@@ -62,7 +66,7 @@ def test_adopt_writes_nothing_if_the_folders_namespace_may_not_adopt(cli_bed):
     )
 
 
-def test_adopt_names_an_unreadable_owner_attribute_and_the_clicks_that_clear_it(cli_bed):
+def test_adopt_reports_malformed_owner_attribute_and_explains_how_to_clear_it(cli_bed):
     cli_bed.web_ui.make_user("walt", owner_attr="alice")
     cli_bed.web_ui.make_group("chess", owner_attr="mine")
     said = cli_bed.must("adopt --output accounts", code=1)

@@ -1,4 +1,4 @@
-"""`lldap-operator import-bootstrap`: what becomes of the folder of lldap's bootstrap.sh."""
+"""Tests of `import-bootstrap`, which converts the files of lldap's bootstrap.sh to manifests."""
 
 import base64
 import os
@@ -23,7 +23,7 @@ def folder(tmp_path):
     return Bootstrap(tmp_path)
 
 
-def test_users_groups_schemas_and_memberships_become_manifests(folder):
+def test_import_converts_users_groups_schemas_and_memberships_to_manifests(folder):
     folder.schema("phone", "STRING", isList=True)
     folder.schema("badge", "INTEGER", isEditable=True, isVisible=False)
     folder.schema("since", "DATE_TIME", "group-schemas")
@@ -54,8 +54,8 @@ def test_users_groups_schemas_and_memberships_become_manifests(folder):
     }
 
 
-def test_they_become_people_who_can_log_in_and_the_password_is_registered_once(folder):
-    """Fault 6: bootstrap.sh registers every password anew each time that it runs."""
+def test_applying_imported_manifests_twice_creates_user_and_sets_password_once(folder):
+    """Unlike the operator, lldap's bootstrap.sh sets every password again on each run."""
     folder.group("devs")
     groups = ["devs", "lldap_strict_readonly"]
     folder.user("alice@example.org", email="alice@home", password="alice's password", groups=groups)
@@ -70,11 +70,11 @@ def test_they_become_people_who_can_log_in_and_the_password_is_registered_once(f
     assert bed.mutations().count("/auth/opaque/register/finish") == 1
 
 
-# --- the faults of bootstrap.sh ---------------------------------------------------------------
+# --- input that bootstrap.sh handles badly ----------------------------------------------------
 
 
 @pytest.mark.parametrize("name", ["first", "group", "file", "pass"])
-def test_fault_1_an_attribute_named_like_a_part_of_a_standard_name_is_carried_over(folder, name):
+def test_import_keeps_attribute_whose_name_is_substring_of_standard_field(folder, name):
     folder.schema(name)
     folder.user("alice", **{name: "value"})
     run = folder.run()
@@ -82,7 +82,7 @@ def test_fault_1_an_attribute_named_like_a_part_of_a_standard_name_is_carried_ov
     assert run.spec("LldapUser", "alice")["attributes"] == [{"name": name, "value": ["value"]}]
 
 
-def test_fault_2_what_is_wrong_shows_in_the_exit_code_and_the_rest_is_carried_over(folder):
+def test_import_exits_1_for_invalid_entries_and_still_converts_valid_ones(folder):
     folder.user("alice")
     assert import_bootstrap(folder).code == 0
     folder.user("a,b")
@@ -95,7 +95,7 @@ def test_fault_2_what_is_wrong_shows_in_the_exit_code_and_the_rest_is_carried_ov
     assert "S3cr3t" not in found.err
 
 
-def test_fault_5_two_schemas_of_one_name_are_reported_unless_they_are_the_same(folder):
+def test_import_reports_duplicate_schemas_only_if_definitions_differ(folder):
     folder.schema("phone", isList=True)
     folder.schema("Phone", isList=True)
     assert folder.run().left_out == []
@@ -108,7 +108,7 @@ def test_fault_5_two_schemas_of_one_name_are_reported_unless_they_are_the_same(f
 # --- users and groups -------------------------------------------------------------------------
 
 
-def test_of_two_objects_for_one_user_the_later_counts_and_the_other_is_reported(folder):
+def test_import_uses_last_definition_of_duplicate_user_and_reports_the_first(folder):
     folder.user("alice", displayName="first", groups=["one"])
     folder.user("ALICE", displayName="second", groups=["two"])
     run = folder.run()
@@ -130,7 +130,7 @@ def test_of_two_objects_for_one_user_the_later_counts_and_the_other_is_reported(
         ({"id": "Admin"}, "it is the operator's own account"),
     ],
 )
-def test_what_a_user_cannot_be_without_or_what_is_unclear_is_reported(folder, fields, says):
+def test_import_reports_user_with_missing_or_invalid_fields(folder, fields, says):
     folder.user("alice")
     folder.add("user-configs", {"id": "bob", "email": "bob@example.org", **fields})
     run = folder.run()
@@ -139,7 +139,7 @@ def test_what_a_user_cannot_be_without_or_what_is_unclear_is_reported(folder, fi
     assert says in run.left_out[0]
 
 
-def test_groups_that_are_declared_nowhere_in_any_form_of_their_letters_are_noted(folder):
+def test_import_notes_undefined_group_but_not_builtin_or_unicode_equivalent_names(folder):
     folder.group("caf\u00e9")
     folder.user("alice", groups=["devs", "lldap_admin", "cafe\u0301", ""])
     run = folder.run()
@@ -149,7 +149,7 @@ def test_groups_that_are_declared_nowhere_in_any_form_of_their_letters_are_noted
     assert 'group "devs" is in no group file' in note
 
 
-def test_of_a_built_in_group_only_attributes_are_reported(folder):
+def test_import_skips_builtin_group_and_reports_it_only_if_it_has_attributes(folder):
     folder.group("LLDAP_Admin")
     run = folder.run()
     assert run.manifests == run.left_out == []
@@ -160,7 +160,7 @@ def test_of_a_built_in_group_only_attributes_are_reported(folder):
 # --- passwords --------------------------------------------------------------------------------
 
 
-def test_without_the_flag_no_password_is_read_or_written(folder):
+def test_import_writes_no_secret_without_passwords_flag(folder):
     folder.user("alice", password=CANARY)
     folder.user("bob", password_file="/nowhere")
     run = folder.run()
@@ -176,7 +176,7 @@ def written(run):
     return base64.b64decode(run.of("Secret")["alice-password"]["data"]["password"]).decode()
 
 
-def test_with_it_the_exact_password_becomes_a_secret_and_is_not_said(folder):
+def test_passwords_flag_writes_exact_password_to_secret_without_logging_it(folder):
     folder.user("alice", password=f" {CANARY} ü\n")
     run = folder.run(passwords=True)
     assert written(run) == f" {CANARY} ü\n"
@@ -193,7 +193,7 @@ def test_with_it_the_exact_password_becomes_a_secret_and_is_not_said(folder):
         (CANARY.encode("utf-16"), "secrets/alice"),
     ],
 )
-def test_a_password_file_wins_and_is_read_as_windows_and_the_shell_write_it(folder, content, path):
+def test_password_file_overrides_inline_password_and_may_be_utf8_or_utf16(folder, content, path):
     folder.write("secrets/alice", content)
     folder.user("alice", password="other", password_file=path)
     assert written(folder.run(passwords=True)) == CANARY
@@ -209,7 +209,7 @@ def test_a_password_file_wins_and_is_read_as_windows_and_the_shell_write_it(fold
         (None, "is not here"),
     ],
 )
-def test_a_file_that_holds_no_password_is_reported(folder, content, says):
+def test_import_reports_missing_or_invalid_password_file(folder, content, says):
     if content is not None:
         folder.write("alice", content)
     folder.user("alice", password_file="alice")
@@ -219,7 +219,7 @@ def test_a_file_that_holds_no_password_is_reported(folder, content, says):
     assert "S3cr3t" not in run.said
 
 
-def test_a_fifo_does_not_hold_it_up(folder, tmp_path):
+def test_import_does_not_block_when_password_or_avatar_file_is_fifo(folder, tmp_path):
     os.mkfifo(tmp_path / "pipe")
     folder.user("alice", password_file="pipe", avatar_file="pipe")
     assert len(folder.run(passwords=True).left_out) == 2
@@ -228,7 +228,7 @@ def test_a_fifo_does_not_hold_it_up(folder, tmp_path):
 # --- pictures ---------------------------------------------------------------------------------
 
 
-def test_a_jpeg_becomes_the_avatar(folder):
+def test_import_converts_jpeg_avatar_file_to_avatar_attribute(folder):
     folder.write("pictures/alice.jpg", jpeg())
     folder.user("alice", avatar_file="/bootstrap/pictures/alice.jpg")
     run = folder.run()
@@ -251,7 +251,7 @@ def test_a_jpeg_becomes_the_avatar(folder):
         ({"weserv_avatar": True}, []),
     ],
 )
-def test_a_picture_that_cannot_be_had_is_reported_and_none_is_none(folder, fields, says):
+def test_import_reports_unusable_avatar_and_ignores_empty_avatar_fields(folder, fields, says):
     folder.write("picture.png", b"\x89PNG")
     folder.write("large.jpg", jpeg(800_000))
     folder.user("alice", **fields)
@@ -264,7 +264,7 @@ def test_a_picture_that_cannot_be_had_is_reported_and_none_is_none(folder, field
 # --- folder and command -----------------------------------------------------------------------
 
 
-def test_files_that_bash_does_not_see_are_named_and_not_read(folder):
+def test_import_notes_and_skips_hidden_nested_and_non_json_files(folder):
     folder.user("alice")
     folder.write("group-config/misspelt.json", "{")
     folder.write("user-configs/.hidden.json", "{")
@@ -281,7 +281,7 @@ def test_files_that_bash_does_not_see_are_named_and_not_read(folder):
     assert named == ["group-config", *(f"user-configs/{name}" for name in unread)]
 
 
-def test_finding_nothing_is_no_success_unless_the_files_say_so(folder):
+def test_import_exits_1_for_empty_file_but_0_for_empty_json_object(folder):
     folder.write("user-configs/people.csv", "id,email")
     folder.write("user-configs/empty.json", "")
     found = import_bootstrap(folder)
@@ -291,7 +291,7 @@ def test_finding_nothing_is_no_success_unless_the_files_say_so(folder):
     assert import_bootstrap(folder).code == 0
 
 
-def test_a_config_map_is_read_unless_there_are_json_files_beside_it(folder):
+def test_import_reads_config_map_only_if_folder_has_no_json_files(folder):
     data = {"ida.json": '{"id": "ida", "email": "ida@example.org"}'}
     folder.write("user-configs/map.yaml", yaml.safe_dump({"kind": "ConfigMap", "data": data}))
     assert list(folder.run().of("LldapUser")) == ["ida"]
@@ -299,7 +299,7 @@ def test_a_config_map_is_read_unless_there_are_json_files_beside_it(folder):
     assert list(folder.run().of("LldapUser")) == ["alice"]
 
 
-def test_a_repeated_entry_that_loses_nothing_is_only_noted(folder):
+def test_import_only_notes_duplicate_entries_with_equal_content(folder):
     for groups in (["a", "b"], ["b", "a"]):
         folder.group("a")
         folder.user("alice", groups=groups)
@@ -308,18 +308,18 @@ def test_a_repeated_entry_that_loses_nothing_is_only_noted(folder):
     assert run.said.count("is there twice") == 2
 
 
-def test_group_names_that_break_member_of_filters_are_noted(folder):
+def test_import_notes_group_names_that_break_member_of_filters(folder):
     for name in ("Sales, EMEA", "tier=gold", "R&D (Zürich) + friends"):
         folder.group(name)
     assert [note.split('"')[1] for note in folder.run().notes] == ["Sales, EMEA", "tier=gold"]
 
 
-def test_a_folder_of_something_else_is_refused(folder):
+def test_import_rejects_folder_without_bootstrap_subfolders(folder):
     with pytest.raises(FolderError, match="none of group-schemas, user-schemas, group-configs"):
         folder.run()
 
 
-def test_folders_may_have_other_names(folder):
+def test_import_reads_subfolders_given_by_flag_or_environment_variable(folder):
     folder.write("people/tom.json", '{"id": "tom", "email": "tom@example.org"}')
     folder.write("teams/crew.json", '{"name": "crew"}')
     variables = {"USER_CONFIGS_DIR": "/bootstrap/people", "GROUP_CONFIGS_DIR": "teams"}
@@ -333,7 +333,7 @@ def test_folders_may_have_other_names(folder):
     assert "nowhere: there is no such folder. Correct --user-configs" in wrong.err
 
 
-def test_an_absent_or_empty_variable_reads_no_other_folder(folder, monkeypatch):
+def test_import_skips_folder_variable_that_is_empty_or_names_missing_folder(folder, monkeypatch):
     folder.user()
     folder.write("package.json", '{"name": "web"}')
     monkeypatch.chdir(folder.path)
@@ -344,7 +344,7 @@ def test_an_absent_or_empty_variable_reads_no_other_folder(folder, monkeypatch):
 
 
 @pytest.mark.parametrize("parts", [["user"], ["user", "group"]])
-def test_a_variable_with_a_path_of_the_container_loses_nobody_silently(folder, parts):
+def test_import_maps_container_path_in_variable_to_local_folder_or_reports_it(folder, parts):
     folder.user()
     folder.group("crew")
     moved = {f"{part.upper()}_CONFIGS_DIR": f"/data/bootstrap/{part}-configs" for part in parts}
@@ -358,7 +358,7 @@ def test_a_variable_with_a_path_of_the_container_loses_nobody_silently(folder, p
 
 @pytest.mark.parametrize("home", [VIRTUAL, "people"])
 @pytest.mark.parametrize("flags", ["", "--passwords --groups-in-users --deletion-policy=Delete"])
-def test_an_import_passes_validate_without_a_warning(folder, flags, home):
+def test_imported_manifests_pass_validate_without_warnings(folder, flags, home):
     folder.group("crew")
     folder.schema("phone")
     folder.user("tom", groups=["crew", "lldap_admin"], password="a long password", phone="1")
@@ -371,7 +371,7 @@ def test_an_import_passes_validate_without_a_warning(folder, flags, home):
     assert "0 mistakes, 0 warnings" in said[-1]
 
 
-def test_one_kind_of_entry_is_never_taken_for_another(folder):
+def test_import_does_not_mistake_user_or_schema_in_group_configs_for_group(folder):
     folder.group("crew")
     folder.schema("phone", part="group-configs")
     folder.add("group-configs", {"id": "tom", "email": "tom@example.org", "displayName": "Tom"})
@@ -388,7 +388,7 @@ def test_one_kind_of_entry_is_never_taken_for_another(folder):
     )
 
 
-def test_the_invitations_of_an_export_fit_the_imported_objects(folder):
+def test_imported_objects_adopt_entries_after_export_invite(folder):
     bed, _ = peopled()
     bed.settle()
     folder.group("Family")
@@ -402,8 +402,11 @@ def test_the_invitations_of_an_export_fit_the_imported_objects(folder):
     )
 
 
-def test_the_command_has_exit_codes_for_mistakes(folder, tmp_path):
-    assert import_bootstrap(folder).code == 2  # there is nothing in it
+def test_import_exits_1_for_skipped_data_2_for_bad_input_and_3_for_unwritable_output(
+    folder, tmp_path
+):
+    # The folder is still empty.
+    assert import_bootstrap(folder).code == 2
     folder.user("alice", password=CANARY)
     assert import_bootstrap(folder).code == 1
     assert import_bootstrap(folder, LLDAP_VIRTUAL_GROUP_NAMESPACE="").code == 2
@@ -411,7 +414,7 @@ def test_the_command_has_exit_codes_for_mistakes(folder, tmp_path):
     assert import_bootstrap(folder, f"--output={tmp_path / 'file'}").code == 3
 
 
-def test_links_that_lead_nowhere_are_reported(folder):
+def test_import_reports_dangling_symlinks(folder):
     folder.user("alice")
     (folder.path / "user-configs/gone.json").symlink_to("../nowhere.json")
     (line,) = folder.run().left_out
@@ -421,7 +424,7 @@ def test_links_that_lead_nowhere_are_reported(folder):
         folder.run()
 
 
-def test_a_file_that_is_too_large_is_refused_unread(folder):
+def test_import_skips_and_reports_file_over_size_limit(folder):
     folder.user("alice")
     with (folder.path / "user-configs/large.json").open("wb") as file:
         file.truncate(LARGEST_FILE + 1)
@@ -431,7 +434,7 @@ def test_a_file_that_is_too_large_is_refused_unread(folder):
 
 
 @pytest.mark.parametrize("below", ["group-schemas", "user-configs/001.json"])
-def test_a_folder_that_nobody_may_enter_is_a_mistake(folder, monkeypatch, below):
+def test_import_raises_folder_error_when_permission_is_denied(folder, monkeypatch, below):
     folder.user("alice")
     stat = Path.stat
 
@@ -445,7 +448,7 @@ def test_a_folder_that_nobody_may_enter_is_a_mistake(folder, monkeypatch, below)
         folder.run()
 
 
-def test_users_can_name_their_groups_instead_of_memberships(folder):
+def test_groups_in_users_writes_128_groups_to_spec_and_the_rest_as_memberships(folder):
     many = [f"group-{number:03}" for number in range(129)]
     folder.user("alice", groups=["devs", "family"])
     folder.user("bob", groups=many)

@@ -1,4 +1,4 @@
-"""`import-bootstrap` outside the container that the files were written for."""
+"""Tests of `import-bootstrap` on a workstation, which lacks a container's paths and variables."""
 
 from base64 import b64decode
 
@@ -7,7 +7,7 @@ from tests.support.commandline import run_cli
 from tests.support.migration import objects_in
 
 
-def test_a_file_is_found_by_the_end_of_its_path_but_for_one_path_only(tmp_path):
+def test_import_finds_password_file_by_path_suffix_and_refuses_second_path_to_that_file(tmp_path):
     folder = Bootstrap(tmp_path)
     folder.write("secrets/portal", "made-up-text\n")
     folder.user("a", password_file="/nowhere/secrets/portal")
@@ -20,7 +20,7 @@ def test_a_file_is_found_by_the_end_of_its_path_but_for_one_path_only(tmp_path):
     assert found.err.count(f'copy it into "{tmp_path}" under the end of its path') == 2
 
 
-def test_the_missing_namespace_is_asked_for_with_its_flag_and_usual_value(tmp_path):
+def test_import_suggests_flag_and_value_when_virtual_group_namespace_is_missing(tmp_path):
     said = run_cli("import-bootstrap", str(tmp_path), "-n", "people").err
     assert "--lldap-virtual-group-namespace" in said
     assert "people with the setup for one admin" in said

@@ -1,4 +1,4 @@
-"""What a template or an encryption tool has left in a file never becomes a value."""
+"""Tests that `import-bootstrap` does not import template placeholders or encrypted values."""
 
 import random
 import string
@@ -20,7 +20,7 @@ PLACEHOLDERS = [
 
 
 @pytest.mark.parametrize("text", PLACEHOLDERS, ids=lambda text: text[:20])
-def test_it_is_reported_unquoted_and_no_secret_holds_it(tmp_path, text):
+def test_placeholder_password_is_reported_and_not_written_to_secret(tmp_path, text):
     folder = Bootstrap(tmp_path)
     folder.write("pw", f"{text}\n")
     folder.user("alice", password=text)
@@ -31,7 +31,7 @@ def test_it_is_reported_unquoted_and_no_secret_holds_it(tmp_path, text):
     assert text not in run.said
 
 
-def test_no_other_field_takes_one_either(tmp_path):
+def test_placeholders_in_names_emails_and_attributes_are_reported_and_skipped(tmp_path):
     folder = Bootstrap(tmp_path)
     folder.group("${TEAM}")
     folder.schema("${ATTRIBUTE}")
@@ -44,7 +44,7 @@ def test_no_other_field_takes_one_either(tmp_path):
     assert run.said.count("holds a placeholder") == 8
 
 
-def test_real_passwords_with_dollars_and_braces_pass():
+def test_real_passwords_with_dollars_and_braces_are_not_taken_for_placeholders():
     rng, letters = random.Random(1), string.ascii_letters + string.digits + string.punctuation
     typed = ["pa$$w0rd", "$ecret", "$UPERMAN", "$Tr0ng_pw", "{curly}", "a{{b}}c", "x${y", "100%ok%"]
     generated = ["".join(rng.choices(letters, k=24)) for _ in range(5000)]

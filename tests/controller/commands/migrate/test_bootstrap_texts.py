@@ -1,4 +1,4 @@
-"""Bootstrap files as people, spreadsheets and programs write them."""
+"""Tests of how `import-bootstrap` reads irregular or invalid JSON, schemas and values."""
 
 import json
 import re
@@ -62,7 +62,7 @@ def folder(tmp_path):
         (ANN[:-1] + ', "id": "ann"}', 'line 1: "id" is there twice, the later counts'),
     ],
 )
-def test_what_can_mean_one_thing_only_is_taken_with_a_note_where_it_was_mended(folder, text, note):
+def test_import_accepts_unambiguous_json_variants_and_notes_each_repair(folder, text, note):
     folder.write("user-configs/people.json", text)
     run = folder.run()
     assert run.left_out == []
@@ -92,7 +92,7 @@ def test_what_can_mean_one_thing_only_is_taken_with_a_note_where_it_was_mended(f
         ('{"a":' * 100_000, "it is nested too deeply"),
     ],
 )
-def test_what_cannot_be_read_says_where_what_and_what_to_write_and_quotes_no_value(text, says):
+def test_read_json_error_explains_syntax_problem_without_quoting_values(text, says):
     with pytest.raises(NotJson) as caught:
         read_json(text.encode() if isinstance(text, str) else text)
     assert says in str(caught.value)
@@ -112,7 +112,7 @@ def test_what_cannot_be_read_says_where_what_and_what_to_write_and_quotes_no_val
         ({"attributeType": "INTEGER", "isList": None}, ("Integer", False)),
     ],
 )
-def test_a_schema_may_stand_alone_and_be_spelled_as_people_do(folder, schema, expected):
+def test_import_accepts_alternative_spellings_of_schema_fields(folder, schema, expected):
     folder.add("user-schemas", {"name": "x", **schema})
     run = folder.run()
     assert run.left_out == []
@@ -133,7 +133,7 @@ def test_a_schema_may_stand_alone_and_be_spelled_as_people_do(folder, schema, ex
         ({"name": "kubernetes-owner"}, "choose another"),
     ],
 )
-def test_a_schema_that_is_none_is_reported(folder, schema, says):
+def test_import_reports_and_skips_invalid_attribute_schema(folder, schema, says):
     folder.add("user-schemas", [{"name": "x", "attributeType": "STRING", **schema}, "x"])
     run = folder.run()
     assert run.of("LldapAttributeSchema") == {}
@@ -159,7 +159,9 @@ def test_a_schema_that_is_none_is_reported(folder, schema, says):
         ("DATE_TIME", False, "2024-01-01T00:00:00Z", ["2024-01-01T00:00:00Z"]),
     ],
 )
-def test_values_are_written_as_lldap_takes_them(folder, kind, is_list, value, texts):
+def test_import_converts_json_attribute_values_to_lists_of_strings(
+    folder, kind, is_list, value, texts
+):
     folder.schema("x", kind, isList=is_list)
     folder.user("alice", x=value)
     run = folder.run()
@@ -181,7 +183,7 @@ def test_values_are_written_as_lldap_takes_them(folder, kind, is_list, value, te
         ("STRING", ["a", None]),
     ],
 )
-def test_values_that_lldap_refuses_or_that_are_unclear_are_reported(folder, kind, value):
+def test_import_reports_and_skips_attribute_value_that_does_not_fit_schema(folder, kind, value):
     folder.schema("x", kind)
     folder.user("alice", x=value)
     run = folder.run()
@@ -192,7 +194,7 @@ def test_values_that_lldap_refuses_or_that_are_unclear_are_reported(folder, kind
     assert CANARY not in run.said
 
 
-def test_every_json_spelling_of_a_whole_number_is_taken_exactly(folder):
+def test_import_converts_integers_in_exponent_notation_without_losing_precision(folder):
     folder.schema("x", "INTEGER", isList=1.0)
     folder.schema("huge", "INTEGER")
     numbers = "1e3, 1.0001E+4, 100e-1, -0, -0.0e5, 9.223372036854775807e18"
@@ -201,7 +203,7 @@ def test_every_json_spelling_of_a_whole_number_is_taken_exactly(folder):
     assert entry["value"] == ["1000", "10001", "10", "0", "0", "9223372036854775807"]
 
 
-def test_of_two_values_of_one_field_the_one_that_bootstrap_reads_counts(folder):
+def test_import_uses_bootstrap_spelling_when_field_is_given_under_two_names(folder):
     folder.schema("x")
     user = {"mail": "other@example.org", "id": "alice", "email": "alice@example.org"}
     folder.add("user-configs", {**user, "e_mail": None, "x": "1", "X": "2"})
@@ -212,7 +214,7 @@ def test_of_two_values_of_one_field_the_one_that_bootstrap_reads_counts(folder):
     assert [re.findall('"(X|mail)" of', line) for line in run.left_out] == [["mail"], ["X"]]
 
 
-def test_an_attribute_without_a_schema_is_noted_once(folder):
+def test_import_notes_attribute_without_schema_only_once(folder):
     folder.user("alice", phone="1")
     folder.user("bob", phone="2")
     run = folder.run()
@@ -221,12 +223,13 @@ def test_an_attribute_without_a_schema_is_noted_once(folder):
     assert "wait for an LldapAttributeSchema" in note
 
 
-# --- anything at all ----------------------------------------------------------------------------
+# --- large and random input -------------------------------------------------------------------
 
 
-def test_reading_grows_no_faster_than_the_folder(folder, monkeypatch):
-    """20,000 users of this kind take some 5 s and 150 MB."""
-    monkeypatch.delattr("socket.socket")  # fault 3: bootstrap.sh asks lldap for each of them
+def test_import_of_2000_users_stays_within_time_and_memory_limits(folder, monkeypatch):
+    """For comparison, importing 20,000 such users takes about 5 seconds and 150 MB."""
+    # The import must not use the network, whereas bootstrap.sh queries lldap for each user.
+    monkeypatch.delattr("socket.socket")
     users = [{"id": f"u{n}", "email": f"u{n}@example.org", "groups": ["a"]} for n in range(2000)]
     folder.write("user-configs/all.json", json.dumps(users))
     tracemalloc.start()
@@ -265,7 +268,7 @@ def imported(files):
 @pytest.mark.slow
 @settings(max_examples=60)
 @given(files)
-def test_every_manifest_of_any_json_is_one_that_the_api_takes(files):
+def test_import_of_arbitrary_json_yields_only_valid_and_unique_manifests(files):
     run = imported([(part, json.dumps(value)) for part, value in files])
     seen = set()
     for body in yaml.safe_load_all(run.text):
@@ -277,5 +280,5 @@ def test_every_manifest_of_any_json_is_one_that_the_api_takes(files):
 
 
 @given(st.lists(st.tuples(st.sampled_from([*PARTS]), st.binary(max_size=60)), max_size=3))
-def test_any_bytes_are_reported_or_read(files):
+def test_import_does_not_crash_on_arbitrary_bytes(files):
     imported(files)

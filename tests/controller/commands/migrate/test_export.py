@@ -1,4 +1,4 @@
-"""`lldap-operator export` on a live lldap: what it writes, and that applying it changes nothing."""
+"""Tests of the manifests that `export` writes, and of their effect on lldap when applied."""
 
 from collections import Counter
 
@@ -25,7 +25,10 @@ ELSEWHERE = Place("default", "team-a", VIRTUAL)
 
 
 def populate(bed, users, groups):
-    """Users in groups, with attributes, pictures and letters of many scripts; memberships made."""
+    """Fill lldap with users and groups, and return the number of memberships created.
+
+    The data includes custom attributes, avatars and non-ASCII names.
+    """
     client = client_of(bed)
     declare(client)
     since = {"since": ["2024-02-29T12:00:00.5+02:00"]}
@@ -54,7 +57,7 @@ def populate(bed, users, groups):
 
 
 @pytest.mark.slow
-def test_applying_the_export_changes_nothing_but_the_operator_s_own_attributes():
+def test_applying_export_changes_only_operator_attributes_in_lldap():
     bed = Bed()
     edges = populate(bed, users=20, groups=5)
     directory = Directory(bed)
@@ -68,7 +71,8 @@ def test_applying_the_export_changes_nothing_but_the_operator_s_own_attributes()
     bed.settle(rounds=2000)
 
     assert Counter(bed.mutations()) == {
-        "updateUser": 40,  # the owner, and the grants
+        # Each of the 20 users gets two updates: the owner attribute and the record of grants.
+        "updateUser": 40,
         "updateGroup": 5,
         "addUserAttribute": 2,
         "addGroupAttribute": 1,
@@ -91,7 +95,10 @@ def test_applying_the_export_changes_nothing_but_the_operator_s_own_attributes()
 
 
 def without_marks(dump):
-    """All but the mark, its attribute, and the date of the last change, which it moves."""
+    """Return the dump of lldap without the operator's own attributes and their schemas.
+
+    `modified_date` is removed too, because writing those attributes changes it.
+    """
     dump = {key: value for key, value in dump.items() if not key.endswith(OPERATOR_ATTRIBUTES)}
     for value in dump.values():
         if isinstance(value, dict):
@@ -101,7 +108,7 @@ def without_marks(dump):
     return dump
 
 
-def test_with_secrets_each_user_has_one_to_fill_in_and_applying_it_again_keeps_its_data():
+def test_export_with_secrets_writes_empty_secrets_and_reapplying_keeps_filled_in_data():
     bed = Bed()
     small(bed)
     run = exported(bed, secrets=True)
@@ -121,7 +128,7 @@ def test_with_secrets_each_user_has_one_to_fill_in_and_applying_it_again_keeps_i
     assert bed.login("alice", "filled in by hand") == 200
 
 
-def test_who_logged_in_is_left_out_with_a_note():
+def test_export_omits_its_own_login_account_with_a_note():
     bed = Bed()
     run = exported(bed)
     assert run.text == ""
@@ -130,7 +137,7 @@ def test_who_logged_in_is_left_out_with_a_note():
     assert run.left_out == []
 
 
-def test_the_same_lldap_gives_the_same_text_whatever_the_order_of_its_answers():
+def test_export_output_does_not_depend_on_order_of_lldap_response():
     bed = Bed()
     small(bed)
     first = exported(bed).text
@@ -144,7 +151,10 @@ def test_the_same_lldap_gives_the_same_text_whatever_the_order_of_its_answers():
 
 
 def privileged(bed):
-    """alice is an admin too; nobody is in ops, or has an attribute."""
+    """Fill lldap with the small sample directory, and make alice an admin.
+
+    Also add the empty group ops, and attribute schemas for which no user has a value.
+    """
     small(bed)
     client = client_of(bed)
     declare(client)
@@ -152,7 +162,7 @@ def privileged(bed):
     client.add_user_to_group("alice", 1)
 
 
-def test_admins_stay_beside_everybody_else_and_their_built_in_group_allows_it():
+def test_export_adds_target_namespace_to_allowed_namespaces_of_lldap_admin():
     bed = Bed()
     privileged(bed)
     run = exported(bed, ELSEWHERE)
@@ -163,13 +173,14 @@ def test_admins_stay_beside_everybody_else_and_their_built_in_group_allows_it():
     assert 'group "lldap_admin" allows team-a: whoever may write' in run.said
 
 
-def test_after_one_start_with_adoption_an_admin_is_managed_from_its_own_namespace():
+def test_exported_admin_stays_managed_after_adoption_setting_returns_to_default():
     bed = Bed(adoption=Adoption.ALWAYS)
     privileged(bed)
     apply_text(bed, exported(bed, ELSEWHERE).text)
     bed.start()
     bed.run(5)
-    later = SecondOperatorBed(bed, "restarted")  # with the default
+    # The restarted operator uses the default adoption setting.
+    later = SecondOperatorBed(bed, "restarted")
     later.merge("LldapUser", "alice", {"spec": {"displayName": "Alice"}})
     later.run(5)
     assert {status for _, status, _ in later.operator.states()} == {"True"}
@@ -206,7 +217,7 @@ def names(run):
         ({"groups": ["lldap_password_manager"]}, set()),
     ],
 )
-def test_what_belongs_to_the_selected_comes_with_it(patterns, found):
+def test_export_of_selected_users_or_groups_includes_related_objects(patterns, found):
     bed = Bed()
     privileged(bed)
     run = exported(bed, **patterns)
@@ -214,12 +225,12 @@ def test_what_belongs_to_the_selected_comes_with_it(patterns, found):
     assert run.left_out == []
 
 
-def test_a_pattern_that_matches_nothing_is_reported():
+def test_export_reports_user_pattern_that_matches_nothing():
     (line,) = exported(Bed(), users=["alcie"]).left_out
     assert line == 'not carried over: user "alcie": lldap has none of this name: correct it'
 
 
-def test_an_attribute_comes_with_its_values_and_no_other():
+def test_export_of_selected_attribute_omits_other_attributes():
     bed = Bed()
     client = client_of(bed)
     declare(client)
@@ -230,7 +241,7 @@ def test_an_attribute_comes_with_its_values_and_no_other():
 
 
 @pytest.mark.parametrize("seconds", [5, 60], ids=["in the delay", "locked out"])
-def test_the_recycle_bin_and_the_operators_attributes_are_left_out(seconds):
+def test_export_omits_recycle_bin_entries_and_operator_attributes(seconds):
     bed = Bed(deletion_delay_seconds=30.0, recycle_bin_seconds=3600.0)
     bed.group("old")
     bed.group("devs")

@@ -1,4 +1,4 @@
-"""`export --access-only`, and what a repeated export says."""
+"""Tests of `export --access-only`, and of the notes that a repeated export prints."""
 
 import shutil
 from pathlib import Path
@@ -53,7 +53,7 @@ def notes(found):
     return [e for e in found.err.splitlines() if "note:" in e and "logged in" not in e]
 
 
-def test_it_declares_access_and_no_profile(bed):
+def test_access_only_export_writes_groups_and_omits_profile_fields(bed):
     assert notes(run(bed, *GUIDE)) == []
     assert spec("ben") == {
         "username": "ben",
@@ -73,7 +73,7 @@ def test_it_declares_access_and_no_profile(bed):
         assert notes(again) == []
 
 
-def test_without_the_flag_the_files_are_those_of_0_4_0(bed):
+def test_export_without_access_only_writes_same_files_as_version_0_4_0(bed):
     (note,) = notes(run(bed, "--undeclared", "--groups-in-users"))
     assert "ann, ben. --access-only leaves" in note
     for file in Path().rglob("*.yaml"):
@@ -97,19 +97,19 @@ def convert(bed):
     assert bed.ready("LldapUser", "ben") == ("True", "Verified")
 
 
-def test_converting_a_folder_of_0_4_0_changes_nothing_in_lldap(bed):
+def test_converting_0_4_0_export_to_access_only_changes_nothing_in_lldap(bed):
     convert(bed)
 
 
 @pytest.mark.slow
 @needs_servers
 @pytest.mark.parametrize("version", VERSIONS)
-def test_converting_changes_nothing_in_a_real_lldap(version):
+def test_converting_to_access_only_changes_nothing_in_real_lldap(version):
     with running_lldap(version) as (url, _), real_bed(url, None) as bed:
         convert(started(bed))
 
 
-def test_a_chosen_policy_and_an_account_without_a_password_stay(bed):
+def test_access_only_keeps_explicit_profile_policy_and_leaves_passwordless_account_on_ignore(bed):
     bed.user("kim", passwordPolicy="Ignore")
     bed.run(3)
     run(bed, "--groups-in-users")
@@ -118,7 +118,7 @@ def test_a_chosen_policy_and_an_account_without_a_password_stay(bed):
     assert (BEN.read_text(), spec("kim")["passwordPolicy"]) == (chosen, "Ignore")
 
 
-def test_memberships_are_warned_of_and_can_be_deleted_after_a_conversion(bed):
+def test_deleting_memberships_after_groups_in_users_conversion_removes_no_member(bed):
     assert "out of the group at once" in run(bed).err
     apply(bed)
     run(bed, "--access-only")
@@ -131,7 +131,7 @@ def test_memberships_are_warned_of_and_can_be_deleted_after_a_conversion(bed):
     assert "removeUserFromGroup" not in bed.mutations()
 
 
-def test_admins_are_spared_the_policy_delete_or_warned_of(bed):
+def test_export_with_deletion_policy_delete_warns_about_admins_or_retains_them(bed):
     flags = ("--deletion-policy=Delete", "--group=family")
     assert "manage lldap: ann." in run(bed, *flags).err
     assert "manage lldap: ann." in run(bed, "--access-only").err
@@ -141,7 +141,7 @@ def test_admins_are_spared_the_policy_delete_or_warned_of(bed):
 
 
 @pytest.mark.parametrize("flags", [(*GUIDE, "--user=ben"), ("--undeclared",), ()])
-def test_a_leaver_never_comes_back_in_silence(bed, flags):
+def test_export_warns_when_writing_manifest_again_for_deleted_user(bed, flags):
     run(bed, *GUIDE)
     apply(bed)
     BEN.unlink()
@@ -154,7 +154,7 @@ def test_a_leaver_never_comes_back_in_silence(bed, flags):
     assert f"# new: {BEN}\n" in said
 
 
-def test_changes_in_the_web_ui_are_named(bed):
+def test_repeated_export_reports_changes_made_in_web_ui(bed):
     run(bed, *GUIDE)
     apply(bed)
     Path("kustomization.yaml").write_text("resources: [team-a/users/dora.yaml]")
@@ -169,7 +169,7 @@ def test_changes_in_the_web_ui_are_named(bed):
 
 
 @pytest.mark.parametrize("flags", [(), ("--invite", "--for=team-a/x")])
-def test_a_group_in_the_bin_is_said_to_be_there(bed, flags):
+def test_export_reports_that_selected_group_is_in_recycle_bin(bed, flags):
     bed.group("chess")
     bed.run(3)
     uuid = bed.get("LldapGroup", "chess")["status"]["uuid"]
@@ -198,7 +198,9 @@ def test_a_group_in_the_bin_is_said_to_be_there(bed, flags):
         ("  groups:", "  firstName: ${FIRST}\n  groups:", 1),
     ],
 )
-def test_no_value_replaces_a_variable(bed, value, variable, code):
+def test_repeated_export_never_overwrites_template_variable_with_real_value(
+    bed, value, variable, code
+):
     run(bed, "--groups-in-users")
     texts = {e: e.read_text().replace(value, variable) for e in Path().rglob("*.yaml")}
     assert any(variable in text for text in texts.values())
@@ -208,7 +210,7 @@ def test_no_value_replaces_a_variable(bed, value, variable, code):
     assert {each: each.read_text() for each in Path().rglob("*.yaml")} == texts
 
 
-def test_other_changes_arrive_beside_a_variable_and_new_files_are_warned_of(bed):
+def test_export_updates_file_with_variable_and_warns_that_new_files_hold_real_values(bed):
     run(bed, *GUIDE)
     BEN.write_text(BEN.read_text().replace("- family", "- fam${END}"))
     client = client_of(bed)

@@ -1,4 +1,4 @@
-"""The command `export`: flags and variables, streams, files and exit codes."""
+"""Tests of the flags, environment variables, output and exit codes of the `export` command."""
 
 import io
 import os
@@ -34,7 +34,7 @@ def url(bed):
         yield server.url
 
 
-def test_it_prints_documents_and_says_the_rest_on_standard_error(url):
+def test_export_prints_manifests_to_stdout_and_summary_to_stderr(url):
     found = exported(url)
     assert found.code == 0
     assert printed_kinds(found) == ["LldapGroup", "LldapUser"]
@@ -58,7 +58,9 @@ def test_it_prints_documents_and_says_the_rest_on_standard_error(url):
         (["--output=/dev/null/x"], {"LLDAP_URL": "http://127.0.0.1:1"}, 3, "# /dev/null/x: Not"),
     ],
 )
-def test_mistakes_end_with_2_and_an_lldap_that_is_down_with_3(url, arguments, environ, code, says):
+def test_export_exits_2_for_bad_settings_and_3_for_unreachable_lldap_or_output(
+    url, arguments, environ, code, says
+):
     found = exported(url, *arguments, **environ)
     assert (found.code, found.out) == (code, "")
     assert says in found.err
@@ -66,7 +68,9 @@ def test_mistakes_end_with_2_and_an_lldap_that_is_down_with_3(url, arguments, en
 
 
 @pytest.mark.parametrize("in_lldap", ["the password", "the password\n"])
-def test_a_password_with_a_line_end_logs_in_whether_or_not_lldap_has_that(in_lldap, monkeypatch):
+def test_admin_password_with_trailing_newline_logs_in_whether_or_not_lldap_stores_newline(
+    in_lldap, monkeypatch
+):
     monkeypatch.setattr("tests.support.bed.ADMIN_PASSWORD", in_lldap)
     bed = Bed()
     assert bed.login("admin", in_lldap) == 200
@@ -75,7 +79,7 @@ def test_a_password_with_a_line_end_logs_in_whether_or_not_lldap_has_that(in_lld
         assert exported(server.url, LLDAP_ADMIN_PASSWORD="another one\n").code == 2
 
 
-def test_a_dry_run_writes_nothing(url, tmp_path):
+def test_export_dry_run_prints_no_manifests_and_writes_no_files(url, tmp_path):
     found = exported(url, "--dry-run")
     assert found.code == 0
     assert found.out == ""
@@ -86,7 +90,7 @@ def test_a_dry_run_writes_nothing(url, tmp_path):
     assert not (tmp_path / "out").exists()
 
 
-def test_a_folder_gets_one_file_an_object_and_only_what_differs_is_written(bed, url, tmp_path):
+def test_export_writes_one_file_per_object_and_rewrites_only_changed_files(bed, url, tmp_path):
     output = f"--output={tmp_path}"
     assert exported(url, output).code == 0
     alice = tmp_path / "lldap-operator/users/alice.yaml"
@@ -102,7 +106,7 @@ def test_a_folder_gets_one_file_an_object_and_only_what_differs_is_written(bed, 
     assert group.stat().st_mtime_ns == before
 
 
-def test_files_of_what_is_gone_are_named_and_left(bed, url, tmp_path):
+def test_export_reports_and_keeps_file_of_user_deleted_in_lldap(bed, url, tmp_path):
     exported(url, f"--output={tmp_path}")
     client_of(bed).delete_user("alice")
     found = exported(url, f"--output={tmp_path}")
@@ -111,7 +115,7 @@ def test_files_of_what_is_gone_are_named_and_left(bed, url, tmp_path):
     assert (tmp_path / "lldap-operator/users/alice.yaml").exists()
 
 
-def test_a_second_run_keeps_what_lldap_cannot_tell(bed, url, tmp_path):
+def test_repeated_export_keeps_hand_edited_policies_and_secrets(bed, url, tmp_path):
     output = f"--output={tmp_path}"
     exported(url, output, "--secrets")
     alice = tmp_path / "lldap-operator/users/alice.yaml"
@@ -131,7 +135,8 @@ def test_a_second_run_keeps_what_lldap_cannot_tell(bed, url, tmp_path):
     assert spec["passwordPolicy"] == "Manage"
     assert spec["passwordSecretRef"]["name"] == "chosen"
 
-    alice.write_text(alice.read_text().replace("  passwordPolicy: Manage\n", ""))  # the default
+    # Manage is the default passwordPolicy, so the export must not add the line again.
+    alice.write_text(alice.read_text().replace("  passwordPolicy: Manage\n", ""))
     assert "0 changed files written" in exported(url, output).err
     alice.write_text("<<<<<<< HEAD\nspec: {}\n=======\n")
     found = exported(url, output)
@@ -139,7 +144,7 @@ def test_a_second_run_keeps_what_lldap_cannot_tell(bed, url, tmp_path):
     assert "alice.yaml:2: this is no valid YAML" in found.err
 
 
-# --- parts ------------------------------------------------------------------------------------
+# --- writing manifests ------------------------------------------------------------------------
 
 
 def secret(name="pw"):
@@ -152,7 +157,7 @@ def write_secret(path):
     Folder(path, "default", Report(io.StringIO())).write([secret()], content)
 
 
-def test_a_secret_s_file_is_its_owner_s_alone_also_where_one_was_everybody_s(tmp_path):
+def test_rewriting_world_readable_secret_file_sets_mode_0600(tmp_path):
     path = tmp_path / "team-a/secrets/pw.yaml"
     path.parent.mkdir(parents=True)
     path.write_text(secret().text().replace("c2VjcmV0", "b2xk"))
@@ -162,11 +167,11 @@ def test_a_secret_s_file_is_its_owner_s_alone_also_where_one_was_everybody_s(tmp
     assert path.read_text() == secret().text()
 
 
-def test_a_manifest_does_not_show_its_password():
+def test_secret_manifest_repr_hides_password():
     assert "c2VjcmV0" not in repr(secret())
 
 
-def test_a_write_that_fails_leaves_nothing_half_written(tmp_path, monkeypatch):
+def test_failed_write_leaves_no_partial_file(tmp_path, monkeypatch):
     def full(*_):
         raise OSError(28, "No space left on device")
 
@@ -176,7 +181,7 @@ def test_a_write_that_fails_leaves_nothing_half_written(tmp_path, monkeypatch):
     assert [path for path in tmp_path.rglob("*") if path.is_file()] == []
 
 
-def test_a_reader_that_goes_away_is_a_failure_without_a_traceback():
+def test_print_documents_raises_output_error_on_broken_pipe():
     readable, writable = os.pipe()
     os.close(readable)
     stream = os.fdopen(writable, "w")

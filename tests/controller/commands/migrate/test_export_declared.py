@@ -1,4 +1,4 @@
-"""Applying an export takes nothing away from what the operator manages already."""
+"""Tests of `export` when the operator already manages some of lldap's accounts and groups."""
 
 import pytest
 import yaml
@@ -21,14 +21,17 @@ EITHER = pytest.mark.parametrize("flags", [(), ("--undeclared",)], ids=["plain",
 
 
 def declare(bed, name, namespace, **spec):
-    """Apply a group with the field manager that applies the export too."""
+    """Apply an LldapGroup with the same field manager that later applies the exported manifests."""
     metadata = {"name": name, "namespace": namespace}
     head = {"apiVersion": "lldap-operator.lukidoescode.com/v1alpha1", "kind": "LldapGroup"}
     apply_object(bed, {**head, "metadata": metadata, "spec": spec})
 
 
 def connected(**rules):
-    """An application in team-b has its account; alice and bob are made by hand."""
+    """Return a test bed and its lldap directory, with one managed and two unmanaged accounts.
+
+    The LldapUser team-b/app manages its account. alice and bob were created directly in lldap.
+    """
     bed = Bed(allow_unmanaged_references=True, **rules)
     directory = Directory(bed)
     directory.make_user("alice", "lldap_admin")
@@ -58,7 +61,7 @@ def names(found):
 @pytest.mark.parametrize("home", [VIRTUAL, "team-a"])
 @pytest.mark.parametrize("cluster", [True, False])
 @EITHER
-def test_an_application_keeps_its_groups(flags, cluster, home):
+def test_applying_export_keeps_groups_of_already_managed_application_account(flags, cluster, home):
     bed, directory = connected(virtual_group_namespace=home)
     bed.clear_logs()
     found = move_in(bed, *flags, cluster=cluster)
@@ -71,7 +74,7 @@ def test_an_application_keeps_its_groups(flags, cluster, home):
     assert ("the cluster cannot be read" in found.err) == (not cluster)
 
 
-def test_undeclared_keeps_all_that_a_built_in_groups_object_says():
+def test_export_undeclared_keeps_existing_spec_of_builtin_group():
     bed, _ = connected()
     spec = {"displayName": "lldap_password_manager", "allowedNamespaces": ["idle", "team-b"]}
     declare(bed, MANAGER, VIRTUAL, **spec, exactMembers=True)
@@ -83,13 +86,13 @@ def test_undeclared_keeps_all_that_a_built_in_groups_object_says():
     }
 
 
-def test_no_built_in_group_is_opened_for_an_account_that_has_an_object():
+def test_export_undeclared_omits_builtin_group_whose_members_all_have_objects():
     bed, directory = connected()
     directory.delete_user("bob")
     assert MANAGER not in names(export(bed, "--undeclared", "-n", "team-a"))
 
 
-def test_a_second_export_of_what_is_undeclared_is_empty():
+def test_export_undeclared_is_empty_after_first_export_was_applied():
     bed, _ = connected()
     bed.schema("phone")
     bed.run(3)
@@ -99,7 +102,7 @@ def test_a_second_export_of_what_is_undeclared_is_empty():
 
 
 @pytest.mark.parametrize(("cluster", "more"), [(True, ["open"]), (False, [])])
-def test_a_membership_that_has_an_object_or_would_be_refused_is_not_declared(cluster, more):
+def test_export_undeclared_omits_memberships_that_have_objects_or_are_not_allowed(cluster, more):
     bed, directory = connected()
     bed.group("guests")
     bed.group("closed", "team-b")
@@ -116,7 +119,7 @@ def test_a_membership_that_has_an_object_or_would_be_refused_is_not_declared(clu
 
 
 @EITHER
-def test_a_group_is_not_taken_from_under_the_group_that_includes_it(flags):
+def test_export_skips_group_if_adoption_would_break_include_groups_of_another_group(flags):
     bed, directory = connected()
     bed.group("wiki", "team-b", includeGroups=["family"])
     bed.run(5)
@@ -131,7 +134,7 @@ def test_a_group_is_not_taken_from_under_the_group_that_includes_it(flags):
 
 
 @EITHER
-def test_no_manifest_gets_the_name_of_another_groups_object(flags):
+def test_export_avoids_object_name_already_used_by_another_group(flags):
     bed, directory = connected()
     declare(bed, "family", "team-a", displayName="Relatives")
     bed.run(3)
@@ -140,7 +143,7 @@ def test_no_manifest_gets_the_name_of_another_groups_object(flags):
     assert " team-a/family-" in directory.group_owner_attr("family")
 
 
-def test_the_account_of_an_object_that_vanished_is_undeclared():
+def test_export_undeclared_includes_account_whose_object_was_force_deleted():
     bed, _ = connected()
     bed.merge("LldapUser", "app", {"metadata": {"finalizers": None}}, "team-b")
     bed.delete("LldapUser", "app", "team-b")
@@ -150,7 +153,7 @@ def test_the_account_of_an_object_that_vanished_is_undeclared():
 
 
 @pytest.mark.parametrize(("flags", "stays"), [((), True), (("--deletion-policy=Delete",), False)])
-def test_deleting_an_exported_object_keeps_also_what_was_once_created(flags, stays):
+def test_deleting_exported_objects_keeps_lldap_entries_unless_policy_is_delete(flags, stays):
     bed, directory = connected()
     bed.user("carol", deletionPolicy="Retain")
     bed.group("club", deletionPolicy="Retain")
@@ -170,7 +173,7 @@ def test_deleting_an_exported_object_keeps_also_what_was_once_created(flags, sta
     assert directory.members("lldap_admin") >= {"admin"}
 
 
-def test_a_deletion_policy_changes_a_file_only_if_it_is_asked_for(tmp_path):
+def test_export_changes_deletion_policy_in_file_only_when_flag_is_given(tmp_path):
     bed, _ = connected()
     file = tmp_path / "team-a/users/bob.yaml"
     for flags, policy in [((), None), (("--deletion-policy=Delete",), "Delete"), ((), "Delete")]:
@@ -178,7 +181,7 @@ def test_a_deletion_policy_changes_a_file_only_if_it_is_asked_for(tmp_path):
         assert yaml.safe_load(file.read_text())["spec"].get("deletionPolicy") == policy
 
 
-def test_a_later_export_replaces_unused_invitations_and_says_so():
+def test_export_invite_replaces_and_reports_unused_invitations_for_other_namespace():
     bed, directory = connected()
     export(bed, "--undeclared", "--invite", "-n", "users")
     assert "an unused invitation keeps these" in export(bed, "-n", "team-a").err
@@ -205,7 +208,7 @@ def test_a_later_export_replaces_unused_invitations_and_says_so():
         ("--user=bob --dry-run", 0, "to write in lldap: 1 user, 0 groups"),
     ],
 )
-def test_an_invitation_for_one_object_is_written_only_where_it_fits(words, code, says):
+def test_invite_for_writes_no_invitation_on_invalid_selection_or_dry_run(words, code, says):
     bed, _ = connected()
     before = bed.lldap.snapshot().users.rows
     found = export(bed, "--invite", "--for=team-a/x", *words.split())
@@ -216,7 +219,9 @@ def test_an_invitation_for_one_object_is_written_only_where_it_fits(words, code,
 
 
 @pytest.mark.parametrize("word", ["yaml", "-", "JSON"])
-def test_a_format_is_not_taken_for_a_new_folder(word, tmp_path, monkeypatch):
+def test_output_flag_rejects_format_name_unless_folder_exists_or_path_is_explicit(
+    word, tmp_path, monkeypatch
+):
     monkeypatch.chdir(tmp_path)
     bed, _ = connected()
     code, _, err = export(bed, "--output", word)
@@ -229,7 +234,7 @@ def test_a_format_is_not_taken_for_a_new_folder(word, tmp_path, monkeypatch):
 @pytest.mark.parametrize(
     "flags", ["", "--groups-in-users --secrets", "--undeclared --deletion-policy=Delete"]
 )
-def test_an_export_passes_validate_without_a_warning(flags, home):
+def test_exported_manifests_pass_validate_without_warnings(flags, home):
     bed = Bed(virtual_group_namespace=home)
     Directory(bed).make_user("alice", "lldap_admin")
     Directory(bed).make_group("family", "alice")

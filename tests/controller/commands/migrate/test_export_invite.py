@@ -1,4 +1,8 @@
-"""`export --invite` lets the exported objects, and no others, adopt what they name."""
+"""Tests of `export --invite`.
+
+The flag writes an invitation into the owner attribute of exported accounts and groups. The
+invitation names the one Kubernetes object that may adopt the account or group.
+"""
 
 import pytest
 
@@ -16,7 +20,7 @@ from tests.support.migration import VIRTUAL, apply_text, client_of, printed_kind
 
 
 @pytest.mark.parametrize("adoption", [Adoption.IF_UNPRIVILEGED, Adoption.NEVER])
-def test_admins_and_groups_with_members_move_in_without_a_setting(adoption):
+def test_invite_lets_exported_objects_adopt_admins_and_groups_despite_adoption_setting(adoption):
     bed, directory = peopled(adoption=adoption)
     bed.settle()
     bed.lldap.set_password("boss", "the password of before")
@@ -41,7 +45,7 @@ def test_admins_and_groups_with_members_move_in_without_a_setting(adoption):
 @pytest.mark.envtest
 @needs_servers
 @pytest.mark.parametrize("version", VERSIONS or [""])
-def test_an_admin_moves_in_on_real_servers(version, crds):
+def test_invite_lets_exported_object_adopt_admin_on_real_servers(version, crds):
     with running_lldap(version) as (url, _), real_bed(url, crds) as bed:
         admin = LldapAdmin(bed)
         admin.make_user("boss")
@@ -67,7 +71,7 @@ def test_an_admin_moves_in_on_real_servers(version, crds):
         bed.until(lambda: bed.ready("LldapGroup", "club") == ("True", "Verified"))
 
 
-def test_a_dry_run_counts_and_a_second_run_changes_nothing():
+def test_invite_writes_nothing_on_dry_run_or_when_already_invited():
     bed, directory = peopled()
     before = client_of(bed).schema()
     assert "invitations to write in lldap: 2 users, 1 group" in invite(bed, "--dry-run").err
@@ -84,7 +88,7 @@ def test_a_dry_run_counts_and_a_second_run_changes_nothing():
 
 
 @pytest.mark.parametrize(("value", "code"), [(owner_attr("uid", "zoe"), 0), ("mine", 1)])
-def test_a_value_that_appears_after_the_export_is_not_replaced(value, code, monkeypatch):
+def test_invite_does_not_overwrite_owner_attribute_set_during_export(value, code, monkeypatch):
     bed, directory = peopled()
     monkeypatch.setattr(
         commands, "print_documents", lambda *_: directory.set_owner_attr("zoe", value)
@@ -94,7 +98,7 @@ def test_a_value_that_appears_after_the_export_is_not_replaced(value, code, monk
     assert "1 user, 1 group" in found.err
 
 
-def test_a_new_account_of_the_same_name_is_not_invited(monkeypatch):
+def test_invite_skips_entries_deleted_or_recreated_during_export(monkeypatch):
     bed, directory = peopled()
 
     def replace(*_):
@@ -111,7 +115,9 @@ def test_a_new_account_of_the_same_name_is_not_invited(monkeypatch):
 @pytest.mark.parametrize(
     ("name", "value", "code"), [("z", "invite default team-a/z", 0), ("${NAME}", "", 1)]
 )
-def test_the_invitation_names_the_object_as_the_folder_has_it(name, value, code, tmp_path):
+def test_invitation_uses_object_name_from_existing_file_unless_name_is_variable(
+    name, value, code, tmp_path
+):
     bed, directory = peopled()
     (tmp_path / "zoe.yaml").write_text(
         "apiVersion: lldap-operator.lukidoescode.com/v1alpha1\nkind: LldapUser\n"
@@ -122,7 +128,7 @@ def test_the_invitation_names_the_object_as_the_folder_has_it(name, value, code,
     assert (directory.owner_attr("zoe") or "") == value
 
 
-def test_nothing_is_written_into_an_attribute_that_people_can_edit():
+def test_invite_fails_if_owner_attribute_is_user_editable():
     bed, directory = peopled()
     editable = AttributeSchema(MARK_ATTRIBUTE, AttributeType.STRING, is_editable=True)
     client_of(bed).add_attribute(Target.USER, editable)

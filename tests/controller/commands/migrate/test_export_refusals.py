@@ -1,4 +1,4 @@
-"""What `lldap-operator export` cannot carry over, and what happens while it reads."""
+"""Tests of lldap data that `export` cannot put into manifests, and of how it reads lldap."""
 
 import re
 from collections import Counter
@@ -47,7 +47,7 @@ LONG = "x" * 256
         ),
     ],
 )
-def test_what_no_manifest_can_say_is_reported_and_the_rest_exported(make, says):
+def test_export_reports_values_invalid_in_manifests_and_exports_the_rest(make, says):
     bed = Bed()
     small(bed)
     make(client_of(bed))
@@ -58,7 +58,7 @@ def test_what_no_manifest_can_say_is_reported_and_the_rest_exported(make, says):
     assert "\x1b" not in run.said
 
 
-def test_lldap_s_first_admin_is_exported_without_an_address_when_another_account_asks():
+def test_export_writes_default_admin_with_empty_email_when_logged_in_as_other_account():
     bed = Bed()
     client = client_of(bed)
     client.create_user("operator", "operator@service-account")
@@ -73,7 +73,7 @@ def test_lldap_s_first_admin_is_exported_without_an_address_when_another_account
     }
 
 
-def test_a_value_that_lldap_itself_would_not_take_is_left_where_it_is():
+def test_export_omits_invalid_attribute_value_and_applying_leaves_it_in_lldap():
     bed = Bed()
     client = client_of(bed)
     declare(client)
@@ -90,8 +90,8 @@ def test_a_value_that_lldap_itself_would_not_take_is_left_where_it_is():
     assert Directory(bed).user("alice").attributes["size"] == ["two"]
 
 
-def test_empty_texts_are_no_values_and_stay_where_they_are():
-    """bootstrap.sh creates everybody with an empty text for each name and picture not given."""
+def test_export_omits_empty_attribute_values_and_applying_leaves_them_in_lldap():
+    """lldap's bootstrap.sh stores an empty string for each name or avatar that a user lacks."""
     bed = Bed()
     client = client_of(bed)
     declare(client)
@@ -110,7 +110,7 @@ def test_empty_texts_are_no_values_and_stay_where_they_are():
     assert alice.attributes.keys() == {*empty, MARK_ATTRIBUTE}
 
 
-def test_more_than_64_attributes_are_reported_one_by_one():
+def test_export_keeps_64_attributes_and_reports_each_extra_attribute():
     bed = Bed()
     client = client_of(bed)
     for number in range(66):
@@ -122,7 +122,7 @@ def test_more_than_64_attributes_are_reported_one_by_one():
     assert [re.findall('"a(..)"', line) for line in run.left_out] == [["65"], ["64"]]
 
 
-def test_a_picture_too_large_for_kubernetes_is_reported_and_the_rest_of_the_user_exported():
+def test_export_reports_oversized_avatar_and_still_exports_user():
     bed = Bed()
     client = client_of(bed)
     large = picture(LARGEST_OBJECT)
@@ -138,10 +138,10 @@ def test_a_picture_too_large_for_kubernetes_is_reported_and_the_rest_of_the_user
     assert [b"".join(reads).count(name) for name in (b"alice", b"bob")] == [0, 1]
 
 
-# --- while it reads ------------------------------------------------------------------------------
+# --- reading lldap ----------------------------------------------------------------------------
 
 
-def test_long_values_are_read_one_account_at_a_time_and_no_others(monkeypatch):
+def test_export_makes_per_user_request_only_for_accounts_with_large_values(monkeypatch):
     monkeypatch.setattr(export, "TOLD_EVERY", 2)
     bed = Bed()
     client = client_of(bed)
@@ -157,7 +157,7 @@ def test_long_values_are_read_one_account_at_a_time_and_no_others(monkeypatch):
     assert run.spec("LldapUser", "carol")["attributes"][0]["value"] == ["1" * (LARGE_VALUE + 1)]
 
 
-def test_who_is_deleted_meanwhile_is_left_out_with_a_note():
+def test_export_omits_and_notes_user_deleted_during_export():
     bed = Bed()
     client = client_of(bed)
     client.create_user("alice", "a@example.org", attributes={"avatar": [picture()]})
@@ -173,7 +173,7 @@ def test_who_is_deleted_meanwhile_is_left_out_with_a_note():
     assert 'note: user "alice" was deleted in lldap meanwhile' in run.notes
 
 
-def test_an_account_that_may_not_see_everything_is_refused():
+def test_export_raises_not_admin_when_login_account_is_read_only():
     bed = Bed()
     small(bed)
     with bed.lldap.database() as store:

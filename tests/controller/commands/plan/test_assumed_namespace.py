@@ -1,4 +1,7 @@
-"""A namespace that no manifest names is assumed aloud, and no advice rests on it."""
+"""Tests of `validate` and `plan` on manifests without `metadata.namespace`.
+
+Both commands say which namespace they assume, and give no advice that depends on the assumption.
+"""
 
 import subprocess
 import sys
@@ -15,7 +18,8 @@ from tests.support.planning import apply, lines, plan
 
 GENERATED = {"passwordPolicy": "Generate", "passwordSecretRef": {"name": "pw"}}
 READERS = {"displayName": "lldap_strict_readonly", "allowedNamespaces": ["auth"]}
-# The objects of two folders. Each pair is a mistake only if the unnamed namespace is `default`.
+# Each case lists the objects of two folders. Whether the objects are valid together depends on the
+# namespace of the manifests that name none. With `--namespace default`, each case is a mistake.
 DEPENDING = {
     "one name": ([user("bind")], [user("bind", username="chat", email="chat@example.org")]),
     "one generated Secret": ([user("wiki", **GENERATED)], [user("chat", **GENERATED)]),
@@ -43,7 +47,7 @@ def check(tmp_path):
 
 
 @pytest.mark.parametrize("case", DEPENDING)
-def test_what_depends_on_the_namespace_is_checked_only_if_that_is_given(check, case):
+def test_validate_skips_namespace_dependent_checks_unless_namespace_is_given(check, case):
     code, text = check(*DEPENDING[case])
     assert code == 0
     assert "metadata.namespace: default is assumed. Give --namespace" in text
@@ -53,21 +57,21 @@ def test_what_depends_on_the_namespace_is_checked_only_if_that_is_given(check, c
 
 
 @pytest.mark.parametrize("case", ["one name", "one generated Secret"])
-def test_the_manifests_of_one_folder_share_their_namespace(check, case):
+def test_validate_assumes_manifests_in_one_folder_share_a_namespace(check, case):
     first, second = DEPENDING[case]
     assert check([*first, *second])[0] == 1
 
 
-def test_one_username_is_a_mistake_in_any_two_namespaces(check):
+def test_validate_reports_duplicate_username_even_if_namespaces_are_unknown(check):
     assert "declares the same" in check([user("alice")], [user("alice")])[1]
 
 
-def test_the_secret_of_another_folder_need_not_be_the_users(check):
+def test_validate_does_not_check_user_against_secret_from_another_folder(check):
     alice = user("alice", passwordPolicy="Manage", passwordSecretRef={"name": "pw"})
     assert check([alice], [secret("pw", stringData={"other": "x"})])[1].endswith("0 warnings")
 
 
-def test_the_namespace_of_the_built_in_groups_is_not_guessed():
+def test_validate_checks_builtin_group_access_only_if_virtual_group_namespace_is_given():
     alice = [user("alice", "people", groups=["lldap_admin"])]
     code, (line, _) = validate(alice)
     assert (code, "not checked" in line) == (0, True)
@@ -78,7 +82,7 @@ def test_the_namespace_of_the_built_in_groups_is_not_guessed():
 ASSUMED = "is assumed. Give --namespace, or pipe in what your tool builds"
 
 
-def test_plan_takes_the_namespace_of_the_context_and_says_so(bed):
+def test_plan_assumes_context_namespace_and_reports_the_assumption(bed):
     apply(bed, [user("alice")])
     assert lines(bed, [user("alice", disabled=True)], context="team-a") == [
         "~ alice disable",
@@ -87,7 +91,7 @@ def test_plan_takes_the_namespace_of_the_context_and_says_so(bed):
     ]
 
 
-def test_the_command_reads_that_namespace_from_the_kubeconfig(bed, tmp_path):
+def test_plan_command_reads_default_namespace_from_kubeconfig(bed, tmp_path):
     apply(bed, [user("alice")])
     file = tmp_path / "kubeconfig"
     with ApiServerHttp(bed.api) as api, LldapServer(bed.lldap) as lldap:
@@ -114,12 +118,12 @@ def test_the_command_reads_that_namespace_from_the_kubeconfig(bed, tmp_path):
     assert (ran.returncode, ran.stdout.split()[:3]) == (1, ["~", "alice", "disable"])
 
 
-def test_the_context_does_not_let_an_empty_input_prune_its_namespace(bed):
+def test_plan_prune_rejects_empty_input_even_with_context_namespace(bed):
     apply(bed, [user("alice")])
     assert plan(bed, "", "--prune", context="team-a")[0] == 2
 
 
-def test_an_object_that_the_cluster_has_elsewhere_is_unknown_and_no_conflict(bed):
+def test_plan_reports_unknown_instead_of_conflict_if_object_exists_outside_assumed_namespace(bed):
     alice = user("alice", None, {"labels": {"app": "people"}})
     apply(bed, [alice])
     _, unknown, summary = lines(bed, [alice], context="team-b")
@@ -129,14 +133,16 @@ def test_an_object_that_the_cluster_has_elsewhere_is_unknown_and_no_conflict(bed
     assert first.startswith("may be deleted: LldapUser team-a/alice")
 
 
-def test_two_manifests_of_one_name_do_not_replace_each_other(bed, check, tmp_path):
+def test_plan_reports_unknown_for_two_manifests_with_same_name_and_no_namespace(
+    bed, check, tmp_path
+):
     check(*DEPENDING["one name"])
     *_, unknown, summary = lines(bed, None, tmp_path, context="team-a")
     assert "another manifest has the same name" in unknown
     assert summary == "no known changes, 2 unknown"
 
 
-def test_plan_advises_to_allow_a_namespace_only_if_the_cluster_confirms_it(bed):
+def test_plan_suggests_allowed_namespaces_only_if_cluster_confirms_assumed_namespace(bed):
     apply(bed, [group("family"), user("bob", "team-b")])
     carol = user("carol", groups=["family"])
     doubted, confirmed = (

@@ -1,4 +1,7 @@
-"""A user or group that moves to another namespace in Git: one object comes, the other goes."""
+"""Tests of moving an LldapUser or LldapGroup to another namespace.
+
+A move in Git creates an object in the new namespace and deletes the object in the old namespace.
+"""
 
 import pytest
 
@@ -10,7 +13,10 @@ KINDS = {"LldapUser": "nora", "LldapGroup": "devs"}
 
 
 def moved(bed, **spec):
-    """Both are in both namespaces; somebody has set a password and put a member in by hand."""
+    """Create the LldapUser nora and the LldapGroup devs in team-a, and then again in team-b.
+
+    Afterwards, set nora's password and add two members to devs directly in lldap.
+    """
     directory = Directory(bed)
     directory.make_user("by-hand")
     for namespace in ("team-a", "team-b"):
@@ -28,7 +34,7 @@ def prune(bed):
     bed.settle()
 
 
-def test_where_everything_may_be_adopted_the_new_object_takes_over_in_place():
+def test_object_moved_to_new_namespace_takes_over_lldap_entry_when_adoption_is_always():
     bed = Bed(adoption=Adoption.ALWAYS)
     directory = Directory(bed)
     moved(bed)
@@ -42,7 +48,7 @@ def test_where_everything_may_be_adopted_the_new_object_takes_over_in_place():
 
 
 @pytest.mark.parametrize("kind", KINDS)
-def test_elsewhere_both_objects_say_how_to_keep_the_account(kind):
+def test_competing_objects_both_suggest_successor_annotation_with_default_adoption(kind):
     bed = Bed()
     directory = Directory(bed)
     moved(bed)
@@ -62,7 +68,7 @@ def test_elsewhere_both_objects_say_how_to_keep_the_account(kind):
     assert bed.ready("LldapUser", "nora", "team-b") == ("True", "Verified")
 
 
-def test_the_warning_goes_when_the_other_object_goes():
+def test_conflict_warning_disappears_when_competing_object_is_deleted():
     bed = Bed()
     moved(bed)
     bed.delete("LldapUser", "nora", "team-b")
@@ -71,7 +77,10 @@ def test_the_warning_goes_when_the_other_object_goes():
 
 
 def on_the_payroll():
-    """Team-a's alice is in payroll, and team-b has an older claim than her successor."""
+    """Return a test bed in which the LldapUser team-a/alice is in the group payroll.
+
+    team-b/alice asks for the same username, and is older than any successor that a test creates.
+    """
     bed = Bed()
     bed.group("payroll")
     bed.user("alice", groups=["payroll"], deletionPolicy="Retain")
@@ -82,7 +91,7 @@ def on_the_payroll():
     return bed
 
 
-def test_an_account_in_the_group_of_another_namespace_is_not_adopted():
+def test_account_in_group_of_another_namespace_is_not_adopted():
     bed = on_the_payroll()
     bed.delete("LldapUser", "alice")
     bed.run(2)
@@ -92,7 +101,7 @@ def test_an_account_in_the_group_of_another_namespace_is_not_adopted():
 
 @pytest.mark.parametrize("successor_first", [True, False])
 @pytest.mark.parametrize("allowed", [[], ["people"]])
-def test_the_named_successor_gets_the_account_and_the_groups_that_allow_it(
+def test_successor_gets_account_and_keeps_only_groups_that_allow_its_namespace(
     successor_first, allowed
 ):
     bed = on_the_payroll()
@@ -112,7 +121,7 @@ def test_the_named_successor_gets_the_account_and_the_groups_that_allow_it(
 
 
 @pytest.mark.parametrize("kind", KINDS)
-def test_an_object_that_may_not_adopt_blocks_none_that_may(kind):
+def test_object_not_allowed_to_adopt_does_not_block_object_that_is_allowed(kind):
     bed = Bed()
     Directory(bed).make_user("boss", "lldap_admin")
     Directory(bed).make_group("boss", "boss")

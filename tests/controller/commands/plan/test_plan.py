@@ -1,4 +1,4 @@
-"""`lldap-operator plan`: what it foresees, what it says it cannot know, and how it prints."""
+"""Tests of the changes that `plan` predicts or reports as unknown, and of its output formats."""
 
 import itertools
 import json
@@ -26,7 +26,7 @@ def password(text):
     return secret("ida", stringData={"password": text})
 
 
-def test_it_speaks_of_people_and_has_nothing_to_do_once_that_is_applied(bed):
+def test_plan_lists_changes_per_user_and_is_empty_after_apply(bed):
     groups = [ADMINS, group("family"), group("media", includeGroups=["family"])]
     apply(bed, [*groups, user("alice", email="alice@old.example"), user("bob"), user("carol")])
     bed.user("elsewhere", "team-b")
@@ -54,7 +54,7 @@ def test_it_speaks_of_people_and_has_nothing_to_do_once_that_is_applied(bed):
     assert plan(bed, files) == (0, "nothing to do")
 
 
-def test_adoptions_conflicts_and_exact_members_are_foreseen(bed, directory):
+def test_plan_predicts_adoptions_conflicts_and_exact_members_removals(bed, directory):
     apply(bed, [group("crew"), user("taken", "team-b")])
     for name in ("old", "stranger"):
         directory.make_user(name)
@@ -73,13 +73,13 @@ def test_adoptions_conflicts_and_exact_members_are_foreseen(bed, directory):
     ]
 
 
-def test_the_spec_of_an_object_that_would_not_get_its_group_is_no_change(bed):
+def test_plan_shows_conflicting_group_as_blocked_instead_of_changed(bed):
     apply(bed, [group("crew", "team-b")])
     found = lines(bed, [group("crew", exactMembers=True)])
     assert found[0].startswith("blocked: LldapGroup team-a/crew: Conflict")
 
 
-def test_what_is_blocked_already_is_named_and_is_no_change(bed):
+def test_plan_lists_already_blocked_object_and_exits_0(bed):
     files = [user("ida", groups=["typo"])]
     apply(bed, files)
     code, text = plan(bed, files)
@@ -124,20 +124,20 @@ CHANGES = {
 
 
 @pytest.mark.parametrize("line", CHANGES)
-def test_each_sort_of_change_has_its_words_and_no_secret(bed, line):
+def test_plan_describes_each_kind_of_change_without_revealing_secrets(bed, line):
     before, after = CHANGES[line]
     apply(bed, before)
     assert line in lines(bed, after, "--prune")
     assert "S3cr3t" not in plan(bed, after, "--output=json")[1]
 
 
-def test_a_paused_object_is_not_deleted(bed):
+def test_prune_shows_paused_object_as_blocked_instead_of_deleted(bed):
     apply(bed, [CREW, user("ida")])
     bed.annotate("LldapUser", "ida", "paused", "true")
     assert lines(bed, [CREW], "--prune")[-1] == "0 to create, 0 to change, 0 to delete, 1 blocked"
 
 
-def test_what_somebody_patched_in_stays_and_what_left_the_file_goes(bed):
+def test_plan_keeps_patched_field_and_removes_fields_dropped_from_manifest(bed):
     apply(bed, [CREW, group("ops"), user("ida", groups=["crew"], firstName="Ida")])
     bed.merge("LldapUser", "ida", {"spec": {"lastName": "Li", "groups": ["crew", "ops"]}})
     bed.settle()
@@ -148,7 +148,7 @@ def refusing(path, code, reason=""):
     return lambda call: status_answer(code, reason, "no") if path in call.path else None
 
 
-def test_it_says_what_it_cannot_know(bed):
+def test_plan_reports_unknown_for_unverifiable_password_or_other_instance(bed):
     apply(bed, [MANAGED, GENERATED, password("her password")])
     assert lines(bed, [MANAGED, password("her password")]) == ["nothing to do"]
     other = user("max", None, {"labels": {INSTANCE_LABEL: "second"}})
@@ -164,7 +164,7 @@ def test_it_says_what_it_cannot_know(bed):
         assert summary == "no known changes, 1 unknown"
 
 
-def test_a_mistake_or_an_outage_gives_no_plan(bed):
+def test_plan_exits_2_with_single_error_on_invalid_input_or_outage(bed):
     apply(bed, [MANAGED, GENERATED, password("her password")])
 
     def lose_proofs(call, forward):
@@ -191,7 +191,7 @@ def test_a_mistake_or_an_outage_gives_no_plan(bed):
         assert json.loads(report) == {"errors": [text]}
 
 
-def test_names_stay_text(bed):
+def test_plan_escapes_markdown_and_control_characters_in_names(bed):
     name = "```\n@all <b>\x1b[2J\u202e"
     files = [group("odd", displayName=name)]
     assert json.loads(plan(bed, files, "--output=json")[1])["changes"][0]["name"] == name
@@ -201,12 +201,12 @@ def test_names_stay_text(bed):
     assert line == r'+ group "```\n@all <b>\u001b[2J\u202e"  create'
 
 
-def test_the_column_of_changes_lines_up_with_wide_letters(bed):
+def test_plan_aligns_columns_when_names_have_wide_characters(bed):
     text = plan(bed, [group("a", displayName="家族"), group("b", displayName="home")])[1]
     assert text.splitlines()[:2] == ["+ group home  create", "+ group 家族  create"]
 
 
-def test_a_name_that_breaks_member_of_filters_warns_in_the_plan_and_in_one_event(bed):
+def test_group_name_with_comma_causes_plan_warning_and_single_event(bed):
     files = [group("sales", displayName="Sales, EMEA"), group("fine", displayName="Sales EMEA")]
     warning = "warning: the operator would report: group Sales, EMEA: its name has a comma"
     assert warning in plan(bed, files)[1]
@@ -215,7 +215,7 @@ def test_a_name_that_breaks_member_of_filters_warns_in_the_plan_and_in_one_event
     assert bed.events.reasons().count("NameNotSearchable") == 1
 
 
-def test_a_long_comment_keeps_what_matters(bed, monkeypatch):
+def test_truncated_markdown_plan_keeps_privileged_changes(bed, monkeypatch):
     monkeypatch.setattr("controller.commands.plan.formats.MAX_COMMENT_CHARACTERS", 200)
     bed.settle()
     files = [ADMINS, *map(user, "abc"), user("z", groups=["lldap_admin"])]
@@ -258,15 +258,18 @@ MARKS = {
 
 
 @pytest.mark.parametrize("case", MARKS)
-def test_a_change_is_marked_if_privileges_grow_last_longer_or_change_hands(bed, case):
+def test_plan_flags_change_as_privileged_if_admin_access_grows_lasts_longer_or_changes_hands(
+    bed, case
+):
     before, after = MARKS[case]
-    Directory(bed).make_user("deputy", "lldap_admin")  # Losing the last admin is marked too.
+    # Add a second admin, because the plan also flags the loss of the last admin with "!".
+    Directory(bed).make_user("deputy", "lldap_admin")
     apply(bed, [ADMINS, *before])
     files = after if case == "~ closed" else [ADMINS, *after]
     assert lines(bed, files, "--prune")[0][0] == case[0]
 
 
-def test_a_variable_is_no_value(bed):
+def test_plan_reports_fields_with_template_variables_as_unknown(bed):
     apply(bed, [CREW, group("ops"), user("ida", groups=["crew", "ops"]), user("wiki-bind")])
     files = [
         CREW,
@@ -312,7 +315,7 @@ EXTERNAL = {
         EXTERNAL,
     ],
 )
-def test_a_password_that_comes_later_is_unknown_and_blocks_nothing(bed, hidden):
+def test_plan_treats_placeholder_or_external_password_as_unknown_and_not_blocking(bed, hidden):
     assert lines(bed, [MANAGED, hidden])[-1] == "1 to create, 0 to change, 0 to delete"
     apply(bed, [MANAGED, password("her password")])
     *_, unknown, summary = lines(bed, [MANAGED, hidden], "--prune")
@@ -320,7 +323,7 @@ def test_a_password_that_comes_later_is_unknown_and_blocks_nothing(bed, hidden):
     assert summary == "no known changes, 1 unknown"
 
 
-def test_an_object_that_lldap_refused_before_is_no_change(bed):
+def test_plan_shows_object_already_rejected_by_lldap_as_blocked_instead_of_changed(bed):
     damaged = [{"name": "avatar", "value": ["/9j/4AAQSkZJRg=="]}]
     apply(bed, [CREW, user("hugo")])
     files = [CREW, user("hugo", attributes=damaged), user("new", attributes=damaged)]
@@ -337,7 +340,7 @@ def once(reset=None):
     return admin(metadata, passwordPolicy="GenerateOnce", passwordSecretRef={"name": "ida"})
 
 
-def test_a_first_password_and_its_reset_are_foreseen(bed):
+def test_plan_predicts_generate_once_password_and_its_reset(bed):
     assert "create; set the password;" in lines(bed, [ADMINS, once()])[0]
     apply(bed, [ADMINS, once("1"), GENERATED])
     for files in ([once("1")], [once()]):
@@ -348,7 +351,7 @@ def test_a_first_password_and_its_reset_are_foreseen(bed):
     assert lines(bed, [once("2")], **blind)[0] == "! ida reset-password-at: 1 → 2"
 
 
-def test_the_recycle_bin_has_its_own_words():
+def test_plan_describes_moves_to_and_restores_from_recycle_bin():
     bed = Bed(recycle_bin_seconds=3600, deletion_delay_seconds=120)
     bob = user("bob", groups=["crew"])
     apply(bed, [CREW, IDA, bob])
@@ -361,7 +364,8 @@ def test_the_recycle_bin_has_its_own_words():
     apply(bed, [user("bob")])
     bed.delete("LldapUser", "ida")
     bed.delete("LldapGroup", "crew")
-    for seconds in (90, 90):  # The lock-out is first about to come, and then past.
+    # Plan once before the deletion delay of 120 seconds ends, and once after it has ended.
+    for seconds in (90, 90):
         bed.run(seconds, step=30)
         assert plan(bed, [user("bob")], "--prune") == (0, "nothing to do")
     assert lines(bed, [CREW, IDA, bob])[:3] == [
@@ -373,7 +377,7 @@ def test_the_recycle_bin_has_its_own_words():
     assert plan(bed, [CREW, IDA, bob]) == (0, "nothing to do")
 
 
-def test_a_sync_between_the_reads_of_the_cluster_and_of_lldap_is_no_change():
+def test_plan_shows_no_change_when_user_is_deleted_between_cluster_and_lldap_reads():
     bed = Bed(recycle_bin_seconds=3600)
     apply(bed, [CREW, IDA])
     removed = []
@@ -390,7 +394,7 @@ def test_a_sync_between_the_reads_of_the_cluster_and_of_lldap_is_no_change():
     assert bed.find("LldapUser", "ida") is None
 
 
-def test_it_says_so_if_the_cluster_keeps_changing(bed):
+def test_plan_reports_unknown_when_cluster_objects_keep_changing(bed):
     apply(bed, [CREW, IDA])
     numbers = itertools.count()
 

@@ -1,4 +1,4 @@
-"""`plan` names each object that is or may be deleted, whatever it cannot know or has to cut."""
+"""Tests that `plan` reports deletions even if its input is uncertain or its output truncated."""
 
 import subprocess
 
@@ -32,7 +32,7 @@ def possible(bed, objects, *flags):
     return [each["object"].partition("/")[2] for each in found]
 
 
-def test_all_that_a_variable_in_a_name_may_stand_for_is_named(synced):
+def test_prune_lists_unmatched_objects_as_possible_deletions_if_manifest_name_has_variable(synced):
     flag = f"--selector={FLUX}/name=people"
     assert possible(synced, [user("${APP}")], flag) == ["alice", "bob"]
     assert possible(synced, [ALICE, user("${APP}")], flag) == ["bob"]
@@ -41,7 +41,7 @@ def test_all_that_a_variable_in_a_name_may_stand_for_is_named(synced):
     assert text.endswith("0 to create, 0 to change, 0 to delete, 1 may be deleted")
 
 
-def test_a_label_with_a_variable_may_match_the_selector(synced):
+def test_prune_treats_label_with_variable_as_matching_selector(synced):
     alice = user("alice", None, {"labels": {"app": "${APP}"}})
     found = lines(synced, [alice], "--prune", "-l", "app=people")
     assert [line for line in found if line[0] == "-"] == [
@@ -50,23 +50,23 @@ def test_a_label_with_a_variable_may_match_the_selector(synced):
 
 
 @pytest.mark.parametrize("name", ["poeple", "wiki"])
-def test_with_the_selector_of_no_or_another_application_the_deletion_is_named(synced, name):
+def test_prune_lists_possible_deletion_and_warns_when_selector_is_wrong(synced, name):
     flag = f"--selector={FLUX}/name={name}"
     assert possible(synced, [ALICE], flag) == ["bob"]
     assert "warning: --selector matches none of" in plan(synced, [ALICE], "--prune", flag)[1]
 
 
-def test_if_no_manifest_is_in_the_cluster_yet_all_of_the_namespace_is_named(synced):
+def test_prune_lists_whole_namespace_as_possible_deletions_if_all_manifests_are_new(synced):
     assert possible(synced, [user("carol")], f"-l{FLUX}/name=poeple") == ["alice", "bob", "wiki"]
 
 
 @pytest.mark.parametrize("flags", [["--prune"], []])
-def test_a_selector_that_matches_no_manifest_is_an_error(synced, flags):
+def test_plan_exits_2_when_selector_matches_no_manifest(synced, flags):
     code, text = plan(synced, [ALICE], "--selector=app=poeple", *flags)
     assert (code, "--selector matches no manifest" in text) == (2, True)
 
 
-def test_the_last_manifest_of_an_application_can_go_while_others_stay(synced):
+def test_prune_deletes_all_selected_objects_when_only_unselected_manifests_remain(synced):
     found = lines(synced, [user("wiki")], "--prune", "--selector=app=people")
     assert found[:2] == [
         "- alice delete the account; its password is destroyed at once",
@@ -75,13 +75,13 @@ def test_the_last_manifest_of_an_application_can_go_while_others_stay(synced):
 
 
 @pytest.mark.parametrize("flags", [[], [f"-l{FLUX}/name=people"]])
-def test_the_last_object_of_the_application_in_a_namespace_is_named(synced, flags):
+def test_prune_lists_possible_deletion_in_namespace_without_remaining_manifests(synced, flags):
     appliers.flux(synced, user("carol", "team-b"))
     synced.run(3)
     assert possible(synced, [ALICE, BOB], *flags) == ["carol"]
 
 
-def test_helm_keeps_an_object_only_for_the_exact_annotation(bed):
+def test_prune_spares_helm_object_only_with_exact_keep_annotation(bed):
     release, policy = {"meta.helm.sh/release-name": "people"}, "helm.sh/resource-policy"
     metadata = {
         "alice": {"annotations": release | {policy: "keep"}},
@@ -96,7 +96,7 @@ def test_helm_keeps_an_object_only_for_the_exact_annotation(bed):
 
 
 @pytest.mark.skipif(not KUBECTL, reason=NO_KUBECTL)
-def test_the_selector_of_the_guides_workflow_finds_a_removal_from_the_example(bed):
+def test_selector_from_guide_detects_user_removed_from_gitops_example(bed):
     assert "--prune --selector app=people" in (DOCS / "guides/validate-and-plan.md").read_text()
     built = subprocess.check_output([KUBECTL, "kustomize", DOCS / "examples/gitops"], text=True)
     objects = list(yaml.safe_load_all(built.replace("namespace: people", "namespace: team-a")))
@@ -116,7 +116,7 @@ def deletion(name):
     return Entry("user", name, Action.DELETE, steps=["delete the account"])
 
 
-def test_a_long_comment_keeps_deletions_before_all_else():
+def test_truncated_markdown_plan_keeps_privileged_changes_and_deletions_first():
     many = [f"{number} {'x' * 200}" for number in range(400)]
     changes = [
         *(Entry("user", "new", Action.CREATE, steps=[each]) for each in many),
@@ -131,7 +131,7 @@ def test_a_long_comment_keeps_deletions_before_all_else():
     assert starts == ["! alice", "- bob", "may be"]
 
 
-def test_a_comment_that_cannot_hold_all_deletions_counts_the_rest():
+def test_truncated_markdown_plan_counts_omitted_deletions():
     comment = as_markdown(Plan([deletion(f"user{n}") for n in range(3000)], [], ["w"], []))
     cut = 3000 - comment.count("delete the account")
     assert f"{cut + 1} more lines, {cut} of them deletions" in comment

@@ -1,4 +1,4 @@
-"""`validate` and `plan` on repositories in the styles of Flux, Argo CD and Helm."""
+"""Tests of `validate` and `plan` on sample repositories in the styles of Flux, Argo CD and Helm."""
 
 import base64
 import json
@@ -30,7 +30,7 @@ PRODUCTION = "people/overlays/production"
 
 @pytest.fixture
 def checkout(tmp_path, monkeypatch):
-    """Copy a repository and go into it."""
+    """Return a function that copies a sample repository and makes it the working directory."""
 
     def copy(style):
         shutil.copytree(ROOT / "tests/data/repositories" / style, tmp_path / style)
@@ -49,20 +49,20 @@ def edit(file, old, new):
 
 
 def check(style):
-    """Run validate as the guide says for that style."""
+    """Run `validate` as the manual recommends for a Flux, Argo CD or Helm repository."""
     if style == "helm":
         return validate(helm("template", "people", "people"))
     return validate(paths=["."] if style == "flux" else ["-k", PRODUCTION])
 
 
 @pytest.mark.parametrize(("style", "count"), [("flux", 5), ("argocd", 4), ("helm", 4)])
-def test_a_correct_repository_gives_no_warning(checkout, style, count):
+def test_validate_accepts_correct_flux_argocd_and_helm_repositories(checkout, style, count):
     checkout(style)
     code, lines = check(style)
     assert (code, lines[-1]) == (0, f"{count} objects, 0 mistakes, 0 warnings")
 
 
-def test_it_says_which_fields_a_tool_fills_in(checkout):
+def test_validate_lists_flux_variables_and_external_secrets_as_not_checked(checkout):
     checkout("flux")
     assert check("flux")[1][:-1] == [
         (
@@ -77,7 +77,9 @@ def test_it_says_which_fields_a_tool_fills_in(checkout):
 
 
 @pytest.mark.parametrize(("style", "says"), [("argocd", "Give -k"), ("helm", "helm template")])
-def test_without_the_build_one_line_asks_for_it(bed, checkout, style, says):
+def test_validate_asks_for_kustomize_or_helm_build_when_given_unbuilt_repository(
+    bed, checkout, style, says
+):
     checkout(style)
     code, (line, _summary) = validate(paths=["."])
     assert (code, says in line) == (0, True)
@@ -105,7 +107,7 @@ PLANTED = {
 
 
 @pytest.mark.parametrize(("style", "says"), [(s, says) for s in PLANTED for says in PLANTED[s]])
-def test_a_planted_mistake_is_found(checkout, style, says):
+def test_validate_finds_mistakes_in_flux_argocd_and_helm_repositories(checkout, style, says):
     checkout(style)
     edit(*PLANTED[style][says])
     code, lines = check(style)
@@ -113,7 +115,7 @@ def test_a_planted_mistake_is_found(checkout, style, says):
     assert says in "\n".join(lines)
 
 
-# --- plan, and then the tool -----------------------------------------------------------------
+# --- the plan compared with the result of a sync ---------------------------------------------
 
 DONE = {
     ("alice", "disable"),
@@ -135,7 +137,10 @@ def cluster(crds):
 
 
 def compare(bed, sync, objects, *flags):
-    """Plan, let the tool work, and return what happened. Afterwards no change is left."""
+    """Run `plan`, call `sync`, and return the changes that happened in lldap.
+
+    Assert that the plan predicted exactly these changes, and that a second plan finds none.
+    """
     flags = (*flags, "--prune")
     before, said = observe(bed), report(bed, objects, *flags)
     sync()
@@ -148,7 +153,7 @@ def compare(bed, sync, objects, *flags):
 
 @pytest.mark.slow
 @pytest.mark.envtest
-def test_the_plan_is_what_flux_does(checkout, cluster):
+def test_plan_matches_result_of_flux_sync(checkout, cluster):
     inventory = set()
 
     def sync():
@@ -176,7 +181,7 @@ def test_the_plan_is_what_flux_does(checkout, cluster):
 
 @pytest.mark.slow
 @pytest.mark.envtest
-def test_the_plan_is_what_a_client_side_apply_of_an_overlay_does(checkout, cluster, crds):
+def test_plan_matches_result_of_client_side_apply_of_overlay(checkout, cluster, crds):
     flags = ("-k", PRODUCTION, "--selector=app=people")
     kinds = [f"--prune-allowlist={GROUP}/{VERSION}/Lldap{each}" for each in ("User", "Group")]
 
@@ -196,7 +201,7 @@ def test_the_plan_is_what_a_client_side_apply_of_an_overlay_does(checkout, clust
 
 @pytest.mark.slow
 @pytest.mark.envtest
-def test_the_plan_is_what_helm_does(checkout, cluster, crds):
+def test_plan_matches_result_of_helm_upgrade(checkout, cluster, crds):
     def sync():
         appliers.run(crds, HELM, "upgrade", "--install", "people", "people", "--namespace=team-a")
 
@@ -208,12 +213,12 @@ def test_the_plan_is_what_helm_does(checkout, cluster, crds):
     assert compare(cluster, sync, helm("template", "people"), flag) == DONE
 
 
-# --- the job of the guide --------------------------------------------------------------------
+# --- the CI job and pre-commit hook of the manual --------------------------------------------
 
 
 @pytest.mark.slow
 @pytest.mark.envtest
-def test_the_job_of_the_guide_plans_with_the_shipped_role(checkout, cluster, crds, tmp_path):
+def test_ci_job_from_guide_succeeds_once_plan_role_is_bound(checkout, cluster, crds, tmp_path):
     page = DOCS / "guides/validate-and-plan.md"
     workflow = next(each.text for each in blocks(page) if "pull_request" in each.text)
     step = next(s for s in yaml.safe_load(workflow)["jobs"]["plan"]["steps"] if "run" in s)
@@ -260,7 +265,7 @@ def test_the_job_of_the_guide_plans_with_the_shipped_role(checkout, cluster, crd
     assert "create; email: bob@example.org; joins media" in comment
 
 
-def test_the_pre_commit_hook_checks_the_whole_repository(checkout):
+def test_pre_commit_hook_validates_whole_repository(checkout):
     (hook,) = yaml.safe_load((ROOT / ".pre-commit-hooks.yaml").read_text())
     assert f"id: {hook['id']}" in (DOCS / "guides/validate-and-plan.md").read_text()
     assert (hook["entry"], hook["pass_filenames"]) == ("lldap-operator validate", False)

@@ -1,4 +1,4 @@
-"""`plan` names every membership that comes back out of the recycle bin."""
+"""Tests of `plan` for accounts and groups that would be restored from the recycle bin."""
 
 import pytest
 
@@ -31,7 +31,7 @@ def joins(events):
 
 
 @pytest.mark.parametrize("case", RESTORES)
-def test_the_plan_names_what_the_restore_then_gives_back(case):
+def test_plan_predicts_memberships_restored_from_recycle_bin(case):
     deleted, expected = RESTORES[case]
     bed = Bed(recycle_bin_seconds=3600, deletion_delay_seconds=60)
     apply(bed, [*GROUPS, *PEOPLE])
@@ -51,7 +51,7 @@ def test_the_plan_names_what_the_restore_then_gives_back(case):
     assert joins(foreseen(said)) == joins(happened(before, observe(bed))) == expected
 
 
-def test_it_names_the_fields_that_the_new_manifest_changes_or_lacks():
+def test_plan_of_restore_lists_fields_changed_or_removed_by_new_manifest():
     bed = Bed(recycle_bin_seconds=3600)
     apply(bed, [user("alice", firstName="Alice", lastName="Old")])
     bed.delete("LldapUser", "alice")
@@ -61,7 +61,7 @@ def test_it_names_the_fields_that_the_new_manifest_changes_or_lacks():
     )
 
 
-def test_the_plan_warns_of_a_restore_only_if_something_stays_lost():
+def test_plan_warns_about_restore_only_if_a_membership_is_not_restored():
     bed = Bed(recycle_bin_seconds=3600)
     apply(bed, [user("alice"), user("bob")])
     Directory(bed).add("alice", "lldap_strict_readonly")

@@ -1,4 +1,4 @@
-"""`plan` follows the tool that applies an object, and prunes what that tool would."""
+"""Tests that `plan` predicts how kubectl, Flux, Argo CD and Helm apply and prune objects."""
 
 import argparse
 
@@ -28,7 +28,7 @@ def labelled(body, **labels):
     return body | {"metadata": body["metadata"] | {"labels": labels}}
 
 
-def test_flux_undoes_what_kubectl_wrote_unless_it_is_told_not_to(bed):
+def test_plan_predicts_flux_reverting_kubectl_patch_unless_ssa_annotation_prevents_it(bed):
     apply(bed, [CREW])
     appliers.flux(bed, IDA)
     appliers.patch(bed, IDA, PAST)
@@ -50,7 +50,7 @@ def test_flux_undoes_what_kubectl_wrote_unless_it_is_told_not_to(bed):
 @pytest.mark.slow
 @pytest.mark.envtest
 @pytest.mark.skipif(not KUBECTL, reason=NO_KUBECTL)
-def test_client_side_apply_removes_what_its_last_manifest_had(crds):
+def test_plan_predicts_client_side_apply_removing_previously_applied_fields(crds):
     with RealApiServerBed(crds) as bed:
         apply(bed, [CREW])
         first = IDA | {"spec": IDA["spec"] | {"expiresAt": "2099-01-01"}}
@@ -65,7 +65,7 @@ def test_client_side_apply_removes_what_its_last_manifest_had(crds):
         assert plan(bed, [IDA]) == (0, "nothing to do")
 
 
-def test_with_helm_3_a_patched_field_is_unknown_unless_the_chart_has_changed_it(bed):
+def test_plan_reports_patched_field_as_unknown_under_helm_3_unless_chart_changed_it(bed):
     apply(bed, [CREW, OPS])
     appliers.helm_3(bed, None, IDA)
     appliers.patch(bed, IDA, {"spec": {"groups": ["crew", "ops"]}})
@@ -79,7 +79,7 @@ def test_with_helm_3_a_patched_field_is_unknown_unless_the_chart_has_changed_it(
     assert plan(bed, [user("ida")]) == (0, "nothing to do")
 
 
-def test_a_removal_from_an_object_that_was_never_applied_is_unknown(bed):
+def test_plan_reports_removal_as_unknown_for_object_made_by_kubectl_create(bed):
     apply(bed, [CREW, OPS])
     bed.admin.post(bed.path("LldapUser"), IDA, query=[("fieldManager", "kubectl-create")])
     bed.run(3)
@@ -89,7 +89,7 @@ def test_a_removal_from_an_object_that_was_never_applied_is_unknown(bed):
     assert unknown.startswith("unknown: whether applying changes spec.groups of LldapUser")
 
 
-def test_an_entry_of_another_manager_stays_and_a_conflict_is_named(bed):
+def test_plan_keeps_list_entry_of_other_field_manager_and_reports_field_conflict(bed):
     shared = group("crew", allowedNamespaces=["team-b"])
     apply(bed, [shared])
     bed.clock.advance(5)
@@ -108,7 +108,7 @@ def deleted(bed, objects, *flags):
     return [line.split()[1] for line in lines(bed, objects, "--prune", *flags) if line[0] == "-"]
 
 
-def test_a_selector_or_a_namespace_says_what_the_files_own(bed, tmp_path):
+def test_prune_is_limited_by_selector_or_namespace(bed, tmp_path):
     wiki, chat = labelled(user("wiki"), app="wiki"), labelled(user("chat"), app="chat")
     apply(bed, [wiki, chat, labelled(user("mail", "team-b"), app="chat")])
     assert deleted(bed, [wiki]) == ["chat"]
@@ -125,11 +125,11 @@ def test_a_selector_or_a_namespace_says_what_the_files_own(bed, tmp_path):
 
 @pytest.mark.parametrize("flag", ["--selector", "--namespace", "--exclude", "--kustomize", "--"])
 @pytest.mark.parametrize("value", ["", " "])
-def test_an_empty_value_is_refused(bed, flag, value):
+def test_plan_rejects_blank_argument_values(bed, flag, value):
     assert plan(bed, None, "--prune", flag, value)[0] == 2
 
 
-def test_what_the_tool_would_not_prune_stays(bed):
+def test_prune_spares_flux_objects_with_prune_disabled_or_from_other_kustomization(bed):
     appliers.flux(bed, user("ida"))
     appliers.flux(bed, user("gone"))
     appliers.flux(bed, annotated(user("kept"), {f"{FLUX}/prune": "disabled"}))
@@ -141,7 +141,7 @@ def test_what_the_tool_would_not_prune_stays(bed):
     assert "Flux Kustomization flux-system/wiki" in unknown
 
 
-def test_argo_cd_and_helm_heed_only_their_own_annotation_against_pruning(bed):
+def test_prune_honours_only_keep_annotation_of_the_tool_that_manages_the_object(bed):
     tools = {
         "argo": {"argocd.argoproj.io/tracking-id": "people:x"},
         "helm": {"meta.helm.sh/release-name": "people"},
@@ -154,7 +154,7 @@ def test_argo_cd_and_helm_heed_only_their_own_annotation_against_pruning(bed):
     assert deleted(bed, "") == ["argo-policy", "helm-option"]
 
 
-def test_a_secret_is_pruned_if_it_was_applied_with_the_files(bed):
+def test_prune_removes_applied_secret_but_not_manually_created_secret(bed):
     files = [user(n, passwordPolicy="Manage", passwordSecretRef={"name": n}) for n in ("a", "b")]
     apply(bed, [*files, secret("a", stringData={"password": "long enough"})])
     bed.admin.post(bed.path("Secret"), secret("b", stringData={"password": "made by hand"}))
@@ -172,7 +172,7 @@ LABELS = ({}, {"a": "1"}, {"a": ""}, {"a": "2", "b": "2"}, {"a": "1", "b": "2", 
 
 
 @pytest.mark.envtest
-def test_a_selector_selects_what_the_api_server_selects(crds, namespace):
+def test_label_selector_matches_same_objects_as_api_server(crds, namespace):
     def select(text):
         try:
             selector = parse_selector(text)

@@ -1,4 +1,7 @@
-"""A file that is in the repository, but that Flux no longer reaches, hides no deletion."""
+"""Tests of manifests that are in the repository, but that no kustomization includes.
+
+Flux would prune the object of such a manifest, so `plan --prune` must not treat it as applied.
+"""
 
 import pytest
 
@@ -20,7 +23,7 @@ def lists(folder, *resources):
 TOP = {"cluster/self.yaml": flux("./cluster"), "cluster/apps.yaml": flux("./apps")}
 PEOPLE = {"apps/id/people/ida.yaml": IDA} | lists("apps/id/people", "ida.yaml")
 NESTED = TOP | PEOPLE | {"apps/id/ks.yaml": flux("./apps/id/people")} | lists("apps/id", "ks.yaml")
-# The files, the exit code of `plan --prune`, and whether `validate` warns.
+# Each case gives the files, the expected exit code of `plan --prune`, and whether `validate` warns.
 CASES = {
     "listed": (TOP | PEOPLE, 0, False),
     "found by Flux": (TOP | {"apps/id/ida.yml": IDA}, 0, False),
@@ -41,7 +44,7 @@ CASES = {
 
 
 @pytest.mark.parametrize("case", CASES)
-def test_plan_and_validate_follow_the_kustomizations(check, case):
+def test_prune_reports_possible_deletion_when_no_kustomization_reaches_the_file(check, case):
     files, code, warns = CASES[case]
     assert check(files)[1][-1] == f"1 object, 0 mistakes, {'1 warning' if warns else '0 warnings'}"
     bed = Bed()

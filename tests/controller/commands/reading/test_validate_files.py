@@ -1,4 +1,4 @@
-"""Manifests as people save them, and the limits of reading."""
+"""Tests of how `validate` reads manifest files: encodings, syntax errors and size limits."""
 
 import json
 import os
@@ -36,7 +36,7 @@ FORMS = {
 
 
 @pytest.mark.parametrize("form", FORMS)
-def test_each_form_gives_the_same_objects(form):
+def test_load_objects_reads_same_objects_from_all_yaml_and_json_forms(form):
     findings = Findings()
     loaded = load_objects(Inputs(["-"]), stream_of(FORMS[form]), findings)
     assert ([each.body for each in loaded.objects], findings.all()) == (OBJECTS, [])
@@ -61,14 +61,14 @@ UNREADABLE = {
 
 
 @pytest.mark.parametrize("says", UNREADABLE)
-def test_what_cannot_be_read_says_why_and_quotes_no_value(says):
+def test_validate_explains_unreadable_input_without_quoting_values(says):
     code, lines = validate(UNREADABLE[says])
     assert code == 1
     assert says in lines[0]
     assert "S3cr3t" not in "".join(lines)
 
 
-def test_a_broken_document_hides_no_mistake_of_the_next_and_causes_none():
+def test_validate_still_checks_next_document_after_invalid_yaml():
     _, lines = validate(TEXT.replace("name: devs", "name: [devs").replace("email", "eMail"))
     assert "no valid YAML" in lines[0]
     assert lines[1:] == [
@@ -81,7 +81,7 @@ def test_a_broken_document_hides_no_mistake_of_the_next_and_causes_none():
     ]
 
 
-def test_size_and_number_of_values_have_limits(tmp_path, monkeypatch):
+def test_validate_rejects_input_over_size_or_value_count_limit(tmp_path, monkeypatch):
     with (tmp_path / "large.yaml").open("wb") as file:
         file.write(TEXT.encode())
         file.truncate(MAX_MANIFEST_BYTES + 1)
@@ -90,12 +90,12 @@ def test_size_and_number_of_values_have_limits(tmp_path, monkeypatch):
     assert "more than 25 keys and values" in validate(TEXT)[1][0]
 
 
-def test_too_many_values_are_refused_before_they_are_parsed(monkeypatch):
+def test_validate_rejects_too_many_values_before_parsing(monkeypatch):
     monkeypatch.setattr(yaml, "parse", None)
     assert "more than 5,000,000 keys and values" in validate(f"[{'1,' * 5_000_000}1]")[1][0]
 
 
-def test_a_folder_is_read_to_any_depth_and_each_file_once(tmp_path):
+def test_validate_reads_folder_recursively_and_each_file_once(tmp_path):
     for name in ("a/b/people.YML", ".git/people.yaml", "people.yaml.txt"):
         (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / name).write_text(TEXT)
@@ -112,7 +112,7 @@ def test_a_folder_is_read_to_any_depth_and_each_file_once(tmp_path):
 
 
 @given(st.data())
-def test_anything_in_any_field_gives_a_report(data):
+def test_validate_prints_report_without_crashing_for_arbitrary_field_values(data):
     kind = data.draw(st.sampled_from(KINDS))
     fields = st.sampled_from(["name", "labels", "annotations", "kind", "metadata", "status"])
     body = manifest(kind.kind, "a", data.draw(nearly(kind.spec)))

@@ -1,4 +1,4 @@
-"""What `validate` reports of a folder with kustomizations, and of files that a tool completes."""
+"""Tests of `validate` on folders with kustomizations, Helm charts and template variables."""
 
 import gzip
 import shlex
@@ -58,23 +58,23 @@ HARMLESS = {
 
 
 @pytest.mark.parametrize("case", CHANGING)
-def test_a_kustomization_that_may_change_our_objects_gives_one_line(check, case):
+def test_validate_suggests_k_flag_when_kustomization_may_change_lldap_objects(check, case):
     code, (line, _summary) = check(FILES | CHANGING[case])
     assert code == 0
     assert " -k " in line
 
 
 @pytest.mark.parametrize("case", HARMLESS)
-def test_one_that_does_not_gives_none(check, case):
+def test_validate_does_not_warn_when_kustomization_cannot_change_lldap_objects(check, case):
     assert check(FILES | HARMLESS[case]) == (0, ["2 objects, 0 mistakes, 0 warnings"])
 
 
-def test_a_base_outside_the_folder_is_noticed(check):
+def test_validate_warns_when_kustomize_base_is_outside_the_folder(check):
     line, summary = check(FILES | overlay(), path="prod")[1]
     assert ("-k prod" in line, summary) == (True, "0 objects, 0 mistakes, 1 warning")
 
 
-def test_what_the_build_cannot_change_is_still_checked(check):
+def test_validate_still_checks_fields_that_kustomization_cannot_change(check):
     typos = {"app/people.yaml": [group("crew"), user("ida", groups=["crow"], firstname="Ida")]}
     moved = "\n".join(check(FILES | typos | overlay(namespace="people"))[1])
     patched = "\n".join(check(targeting(kind="LldapUser"))[1])
@@ -82,7 +82,7 @@ def test_what_the_build_cannot_change_is_still_checked(check):
     assert "write firstName" in patched
 
 
-def test_a_failed_build_is_a_mistake(check, monkeypatch):
+def test_validate_k_fails_when_folder_or_kustomize_binary_is_missing(check, monkeypatch):
     assert "-k needs a readable folder" in check({}, path="-kgone")[1][0]
     monkeypatch.setenv("PATH", "/nonexistent")
     code, lines = check(FILES, path="-kapp")
@@ -90,7 +90,9 @@ def test_a_failed_build_is_a_mistake(check, monkeypatch):
 
 
 @pytest.mark.skipif(not KUBECTL, reason=NO_KUBECTL)
-def test_a_build_that_needs_flags_is_told_how_to_pipe_it_in(check, monkeypatch):
+def test_validate_suggests_working_pipe_command_when_kustomize_build_needs_flags(
+    check, monkeypatch
+):
     monkeypatch.setenv("PATH", str(Path(KUBECTL).parent))
     outside = {
         "crew.yaml": [group("crew")],
@@ -116,7 +118,7 @@ UNCHECKED = {
 
 
 @pytest.mark.parametrize("case", UNCHECKED)
-def test_what_kubectl_or_helm_would_apply_is_named_and_lets_the_hook_pass(check, case):
+def test_validate_lists_helm_templates_and_hidden_files_as_not_checked_and_exits_0(check, case):
     code, lines = check(UNCHECKED[case])
     assert code == 0
     assert any(line.startswith("chart") and "not checked" in line for line in lines)
@@ -124,20 +126,20 @@ def test_what_kubectl_or_helm_would_apply_is_named_and_lets_the_hook_pass(check,
     assert (code, "not checked" in "".join(lines)) == (0, False)
 
 
-def test_a_packed_chart_is_named_if_it_has_our_kinds(check, tmp_path):
+def test_validate_warns_about_packed_chart_only_if_it_contains_lldap_kinds(check, tmp_path):
     check(FILES | CHART | {"chart/charts/.keep": "", "chart/templates/NOTES.txt": TEMPLATE})
     for content, warnings in (("kind: Pod", "0 warnings"), (TEMPLATE, "1 warning")):
         (tmp_path / "chart/charts/more.tgz").write_bytes(gzip.compress(content.encode()))
         assert check({})[1][-1] == f"2 objects, 0 mistakes, {warnings}"
 
 
-def test_excluded_files_and_folders_are_not_read(check):
+def test_validate_skips_excluded_files_and_folders(check):
     files = {"a/people.yaml": [user("a")], "a/old/x.yaml": [user("a")], "b.tpl.yaml": [user("a")]}
     assert check(files, "--exclude=a/old/", "--exclude=*.tpl.yaml")[0] == 0
     assert check(files, "--exclude=ld", "--exclude=*.tpl.yaml")[0] == 1
 
 
-def test_a_file_that_cannot_be_parsed_says_which_check_it_prevents(check):
+def test_validate_names_unparsable_file_that_may_hold_referenced_secret(check):
     broken = yaml.safe_dump(secret("pw")) + "data: [\n"
     line, summary = check(FILES | {"pw.yaml": broken, "other.json": "{,"})[1]
     assert line.endswith(
@@ -146,7 +148,7 @@ def test_a_file_that_cannot_be_parsed_says_which_check_it_prevents(check):
     assert summary == "2 objects, 0 mistakes, 0 warnings"
 
 
-def test_a_variable_hides_only_the_mistakes_that_its_value_could_mend():
+def test_validate_skips_only_mistakes_that_a_template_variable_could_fix():
     objects = [
         group("g", displayName="${APP}-users", allowedNamespaces=["${NAMESPACE}"]),
         schema("badge", "Integer"),

@@ -1,4 +1,4 @@
-"""`lldap-operator validate`: which mistakes it finds, and how it says them."""
+"""Tests of the mistakes and warnings that `validate` reports, and of their wording."""
 
 import pytest
 
@@ -16,7 +16,7 @@ def chain(length):
     return [group("g0"), *(group(f"g{n + 1}", includeGroups=[f"g{n}"]) for n in range(length))]
 
 
-def test_all_mistakes_come_at_once_with_line_object_and_what_to_write():
+def test_validate_reports_all_mistakes_with_line_object_and_fix():
     text = f"""\
 apiVersion: {API_VERSION}
 kind: LldapGroup
@@ -117,7 +117,7 @@ WARNINGS = {
 
 
 @pytest.mark.parametrize("says", [*MISTAKES, *WARNINGS])
-def test_it_is_found_and_no_secret_is_quoted(says):
+def test_validate_reports_each_mistake_or_warning_without_quoting_secrets(says):
     code, lines = validate((MISTAKES | WARNINGS)[says])
     assert says in "\n".join(lines)
     assert code == (says in MISTAKES)
@@ -147,19 +147,19 @@ def test_it_is_found_and_no_secret_is_quoted(says):
         "benchmark",
     ],
 )
-def test_what_is_right_passes(objects):
+def test_validate_accepts_correct_manifests_without_findings(objects):
     code, lines = validate(objects)
     assert (code, lines[:-1]) == (0, [])
 
 
-def test_objects_kept_elsewhere_can_be_allowed_but_those_here_still_count():
+def test_allow_external_accepts_missing_references_but_still_checks_present_objects():
     objects = [user("a", groups=["g", "lldap_admin"], attributes=[{"name": "x", "value": []}])]
     assert validate(objects)[1][-1] == "1 object, 2 mistakes, 0 warnings"
     assert validate(objects, "--allow-external")[0] == 0
     assert validate([*objects, group("g", "other")], "--allow-external")[0] == 1
 
 
-def test_validate_names_the_field_that_a_guessed_attribute_field_means():
+def test_validate_suggests_correct_name_for_misnamed_attribute_fields():
     guessed = schema("floor")
     guessed["spec"] = {"name": "floor", "type": "String", "target": "User", "list": False}
     entry = {"attributeName": "floor", "value": ["1"]}

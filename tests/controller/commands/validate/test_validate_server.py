@@ -1,4 +1,4 @@
-"""`validate` refuses what a real API server refuses, and nothing else of a single object."""
+"""Tests that `validate` accepts and rejects the same single objects as a real API server."""
 
 import json
 from contextlib import suppress
@@ -71,7 +71,7 @@ def passes(text):
     return not findings.count()
 
 
-def test_the_verdicts_are_those_of_the_server(crds):
+def test_validate_accepts_and_rejects_same_objects_as_api_server(crds):
     with crds.session(crds.admin) as session:
         verdicts = {
             text: session.post(
@@ -102,7 +102,7 @@ def forms():
 
 @pytest.mark.slow
 @pytest.mark.skipif(not KUBECTL, reason=NO_KUBECTL)
-def test_separators_and_lists_are_read_as_kubectl_reads_them(crds):
+def test_validate_reads_document_separators_and_lists_like_kubectl(crds):
     def is_applied(text):
         with suppress(AssertionError):
             return bool(run(crds, KUBECTL, "apply", "--dry-run=server", "-f-", stdin=text))

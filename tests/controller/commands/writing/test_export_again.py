@@ -1,4 +1,4 @@
-"""A second run into a folder loses nothing that a person wrote there."""
+"""Tests that exporting or importing into an existing folder preserves manual edits."""
 
 import pytest
 import yaml
@@ -69,14 +69,16 @@ def ida(tmp_path):
     "flags",
     [[], ["--groups-in-users", "--secrets"], ["--user=ida", "--group=ops", "--attribute=phone"]],
 )
-def test_without_a_change_in_lldap_the_file_stays_and_gets_no_twin(export, ida, tmp_path, flags):
+def test_export_neither_changes_nor_duplicates_existing_file_when_lldap_is_unchanged(
+    export, ida, tmp_path, flags
+):
     assert export(*flags).code == 0
     assert ida.read_text() == IDA
     assert list(tmp_path.rglob("ida*")) == []
 
 
 @pytest.mark.parametrize(("encoding", "newline"), [("utf-8", "\n"), ("utf-16", "\r\n")])
-def test_only_the_values_that_changed_are_rewritten(bed, export, ida, encoding, newline):
+def test_export_rewrites_only_changed_values_in_existing_file(bed, export, ida, encoding, newline):
     ida.write_text(IDA, encoding, newline=newline)
     client = client_of(bed)
     client.update_user("ida", email="ida@example.net", display_name="Ida Ö")
@@ -90,7 +92,7 @@ def test_only_the_values_that_changed_are_rewritten(bed, export, ida, encoding, 
     assert ida.read_bytes() == wanted.replace("\n", newline).encode(encoding)
 
 
-def test_a_disabled_account_stays_so_and_its_file_keeps_address_and_groups(
+def test_export_of_disabled_account_keeps_existing_file_or_writes_disabled_true(
     bed, export, ida, tmp_path
 ):
     bed.user("ida", disabled=True)
@@ -102,7 +104,7 @@ def test_a_disabled_account_stays_so_and_its_file_keeps_address_and_groups(
     assert "  disabled: true\n" in (tmp_path / "people/users/max.yaml").read_text()
 
 
-def test_a_member_by_inclusion_gets_no_membership_of_its_own(bed, export, tmp_path):
+def test_export_omits_membership_that_comes_from_include_groups(bed, export, tmp_path):
     bed.group("family")
     bed.group("guests")
     bed.group("media", includeGroups=["family", "guests"])
@@ -115,7 +117,7 @@ def test_a_member_by_inclusion_gets_no_membership_of_its_own(bed, export, tmp_pa
     assert specs["max"]["groups"] == specs["media"]["includeGroups"] == ["family", "guests"]
 
 
-def test_a_value_that_an_anchor_shares_is_reported_and_stays(bed, export, ida):
+def test_export_reports_and_does_not_edit_value_shared_by_yaml_anchor(bed, export, ida):
     shared = IDA.replace("ida@example.org", "*mail").replace("data}", "&mail old@example.org}")
     ida.write_text(shared)
     found = export()
@@ -123,7 +125,9 @@ def test_a_value_that_an_anchor_shares_is_reported_and_stays(bed, export, ida):
     assert "team.yml:1: it cannot be edited in place" in found.err
 
 
-def test_an_object_keeps_its_namespace_and_its_groups_allow_that(export, ida, tmp_path):
+def test_export_adds_namespace_of_existing_user_file_to_allowed_namespaces_of_group(
+    export, ida, tmp_path
+):
     ida.write_text(IDA.replace("    labels", "    namespace: data\n    labels"))
     export()
     devs = tmp_path / "people/groups/devs.yaml"
@@ -132,7 +136,7 @@ def test_an_object_keeps_its_namespace_and_its_groups_allow_that(export, ida, tm
     assert yaml.safe_load(devs.read_text())["spec"]["allowedNamespaces"] == ["auth", "data"]
 
 
-def test_a_membership_that_expires_does_not_become_a_lasting_one(export, tmp_path):
+def test_groups_in_users_does_not_make_expiring_membership_permanent(export, tmp_path):
     export()
     with (tmp_path / "people/memberships/ida--devs.yaml").open("a") as file:
         file.write("  expiresAt: 2099-01-01\n")
@@ -140,7 +144,7 @@ def test_a_membership_that_expires_does_not_become_a_lasting_one(export, tmp_pat
 
 
 @pytest.mark.parametrize("kind", ["SealedSecret", "Secret\nsops: {version: 3.9.0}"])
-def test_an_import_puts_no_password_into_an_encrypted_file(tmp_path, kind):
+def test_import_does_not_write_password_into_encrypted_secret_file(tmp_path, kind):
     folder, path = Bootstrap(tmp_path), f"out/{VIRTUAL}/secrets/alice-password.yaml"
     text = f"kind: {kind}\nmetadata: {{name: alice-password}}\n"
     folder.user("alice", password="her password")
@@ -149,7 +153,7 @@ def test_an_import_puts_no_password_into_an_encrypted_file(tmp_path, kind):
     assert (tmp_path / path).read_text() == text
 
 
-def test_a_second_import_takes_away_a_group_that_no_file_names_any_more(tmp_path):
+def test_repeated_import_removes_group_dropped_from_bootstrap_files(tmp_path):
     for groups in (["devs", "ops"], ["devs"]):
         folder = Bootstrap(tmp_path)
         folder.user("alice", groups=groups)
@@ -167,7 +171,7 @@ SPECS = st.fixed_dictionaries(
 
 
 @given(SPECS, SPECS, st.sampled_from([True, False, None]), st.sampled_from([2, 4]))
-def test_any_change_in_any_style_keeps_every_comment(old, new, flow, indent):
+def test_edit_document_keeps_all_comments_for_any_change_and_yaml_style(old, new, flow, indent):
     text = yaml.safe_dump({"spec": old}, default_flow_style=flow, indent=indent, width=999)
     comments = [f"# <{number}>" for number in range(text.count("\n"))]
     (document,) = read_documents("\n".join(map("{} {}".format, text.splitlines(), comments)))

@@ -1,4 +1,4 @@
-"""Names of objects made from names in lldap, and manifests as YAML text."""
+"""Tests of deriving Kubernetes object names from lldap names, and of writing manifests as YAML."""
 
 import re
 
@@ -25,7 +25,7 @@ def names_of(*names):
 
 
 @given(st.sets(lldap_names, max_size=20))
-def test_every_name_is_valid_and_no_two_are_the_same(names):
+def test_generated_object_names_are_valid_and_unique(names):
     given_names = names_of(*names)
     assert given_names.keys() == names
     assert len(set(given_names.values())) == len(names)
@@ -35,16 +35,16 @@ def test_every_name_is_valid_and_no_two_are_the_same(names):
 
 
 @given(st.sets(lldap_names, max_size=20), lldap_names)
-def test_a_name_does_not_depend_on_what_else_there_is(names, one):
+def test_generated_object_name_does_not_depend_on_other_names(names, one):
     assert names_of(*names, one)[one] == names_of(one)[one]
 
 
 @pytest.mark.parametrize("name", ["alice", "alice.smith", "a-b", "0", "a--b"])
-def test_a_valid_name_stays_what_it_is(name):
+def test_valid_kubernetes_name_is_used_unchanged(name):
     assert names_of(name) == {name: name}
 
 
-def test_names_given_today_stay_the_same_in_later_versions():
+def test_generated_object_names_are_stable_across_versions():
     assert names_of("a_b", "jörg", "日本") == {
         "a_b": "a-b-648fa9b3",
         "jörg": "jorg-12c433a0",
@@ -52,14 +52,14 @@ def test_names_given_today_stay_the_same_in_later_versions():
     }
 
 
-def test_a_name_made_to_look_like_a_digest_s_keeps_its_own_and_the_other_gives_way():
+def test_generated_name_gets_longer_hash_when_it_collides_with_literal_name():
     forged = names_of("a_b")["a_b"]
     found = names_of("a_b", forged)
     assert found[forged] == forged
     assert re.fullmatch(r"a-b-[0-9a-f]{16}", found["a_b"])
 
 
-def test_pairs_are_told_apart_where_a_name_has_the_separator_in_it():
+def test_membership_names_stay_distinct_when_user_or_group_name_contains_separator():
     names = ObjectNames("membership")
     plain = names.give_pair("a", "b--c")
     other = names.give_pair("a--b", "c")
@@ -85,7 +85,7 @@ values = st.recursive(
 
 
 @given(st.dictionaries(st.sampled_from(["spec", "metadata", "data"]), values))
-def test_yaml_is_read_back_as_what_was_written(manifest):
+def test_written_yaml_parses_back_to_original_manifest(manifest):
     flat = "".join(_strings(manifest))
     if _nested_list(manifest) or any(0xD800 <= ord(c) <= 0xDFFF for c in flat):
         return
@@ -104,7 +104,10 @@ def _strings(value):
 
 
 def _nested_list(value):
-    """No manifest has one."""
+    """Return whether a list in `value` directly contains another list or an empty mapping.
+
+    Real manifests have no such lists, so the YAML writer need not support them.
+    """
     match value:
         case dict():
             return any(_nested_list(each) for each in value.values())
@@ -114,11 +117,11 @@ def _nested_list(value):
 
 
 @given(st.text())
-def test_what_is_shown_to_people_is_one_line_that_steers_no_terminal(text):
+def test_quoted_text_contains_no_control_characters_or_line_breaks(text):
     shown = quoted(text)
     assert not re.search(r"[\x00-\x1f\x7f-\x9f\u2028\u2029]", shown)
 
 
-def test_a_picture_takes_no_time():
+def test_long_base64_value_is_written_on_one_line():
     text = document({"spec": {"value": "/9j/" * 200_000}})
     assert len(text.splitlines()) == 3

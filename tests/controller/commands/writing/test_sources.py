@@ -1,4 +1,8 @@
-"""A command edits a file only if that file is the object's one source, and can take the edit."""
+"""Tests of when a command may edit an existing manifest.
+
+The file must be safe to edit, and must be the object's only source. A second copy of the manifest,
+or a kustomize patch that may change its spec, counts as another source.
+"""
 
 import json
 import os
@@ -56,7 +60,8 @@ def patch(path, name="bob"):
 
 OUT = [patch("/spec/disabled")]
 REPLACED = {"select": {"kind": USER}, "fieldPaths": ["spec.disabled"]}
-# The command has to name the last file of each.
+# Each case adds a second source for the LldapUser bob. The command's message must name the last
+# file of the case.
 OTHER_SOURCES = {
     "a patch file": kustomization(patches=[{"path": "out.yaml"}])
     | {"accounts/out.yaml": user("bob", disabled=True)},
@@ -72,7 +77,7 @@ OTHER_SOURCES = {
 
 
 @pytest.mark.parametrize("files", OTHER_SOURCES.values(), ids=OTHER_SOURCES)
-def test_each_command_names_the_candidates_and_what_to_write_and_edits_nothing(cli_bed, files):
+def test_commands_edit_no_file_and_list_sources_when_object_has_several_sources(cli_bed, files):
     write({BOB: user("bob"), **files})
     before = texts()
     for line, what in (
@@ -96,7 +101,7 @@ def test_each_command_names_the_candidates_and_what_to_write_and_edits_nothing(c
         {"accounts/staging/bob.yaml": user("bob", "staging")},
     ],
 )
-def test_what_cannot_change_the_spec_does_not_stop_an_edit(cli_bed, files):
+def test_disable_and_enable_edit_file_despite_unrelated_patches_and_copies(cli_bed, files):
     write(files)
     Path("accounts/link.yaml").symlink_to(Path(BOB).absolute())
     before = texts()
@@ -105,14 +110,14 @@ def test_what_cannot_change_the_spec_does_not_stop_an_edit(cli_bed, files):
     assert (cli_bed.logs_in("bob", cli_bed.must(ENABLE)), texts()) == (True, before)
 
 
-def test_enable_works_once_no_candidate_has_the_field(cli_bed):
+def test_enable_succeeds_with_several_sources_if_none_sets_disabled(cli_bed):
     write(kustomization(patches=[patch("/spec/firstName")]))
     cli_bed.must(DISABLE, code=1)
     assert cli_bed.logs_in("bob", cli_bed.must(ENABLE))
 
 
 @pytest.mark.parametrize("is_flux", [False, True])
-def test_enable_notices_a_source_that_is_out_of_sight(cli_bed, is_flux):
+def test_enable_fails_when_disabled_was_applied_from_unknown_source(cli_bed, is_flux):
     def apply_with_a_patch():
         body = yaml.safe_load(Path(BOB).read_text())
         body["spec"]["disabled"] = True
@@ -128,7 +133,7 @@ def test_enable_notices_a_source_that_is_out_of_sight(cli_bed, is_flux):
     assert cli_bed.is_out("bob")
 
 
-def test_output_may_name_one_of_two_files(cli_bed):
+def test_output_flag_selects_file_to_edit_when_two_files_define_the_user(cli_bed):
     text = Path(BOB).read_text() + cli_bed.file("carol").read_text()
     write({"accounts/staging.yaml": re.sub(".*deletionPolicy.*\n", "", text)})
     before = texts()
@@ -141,7 +146,7 @@ def test_output_may_name_one_of_two_files(cli_bed):
     assert "added to 2 objects" in cli_bed.must(f"{ADD_POLICIES}/staging.yaml")
 
 
-def test_new_files_follow_an_overlays_namespace_or_get_a_note(cli_bed):
+def test_create_uses_namespace_of_overlay_or_warns_that_overlay_moves_objects(cli_bed):
     overlay = {"resources": ["../accounts"], "namespace": "identity"}
     write(kustomization() | {"home/kustomization.yaml": overlay})
     said = cli_bed.must("create application wiki -n wiki --output accounts")
@@ -152,7 +157,7 @@ def test_new_files_follow_an_overlays_namespace_or_get_a_note(cli_bed):
     assert all(e in said for e in ("people to identity", "people to lab", "Add to its resources"))
 
 
-def test_disable_warns_of_an_address_that_flux_would_fill_in(cli_bed):
+def test_disable_warns_when_email_contains_flux_variable(cli_bed):
     cli_bed.web_ui.make_user("vera")
     cli_bed.web_ui.edit("vera", mail="${TOKEN}@example.org")
     assert "Flux would replace" in cli_bed.must("disable vera --yes --output accounts")
@@ -172,7 +177,9 @@ HEAD = f"apiVersion: {API_VERSION}\nkind: {USER}\nmetadata:\n  name: &name bob\n
     ],
     ids=["encrypted List", "JSON", "flow style", "alias", "read-only"],
 )
-def test_a_file_that_an_edit_would_harm_stays(cli_bed, content, mode, why):
+def test_commands_refuse_to_edit_encrypted_flow_style_or_read_only_file(
+    cli_bed, content, mode, why
+):
     write({BOB: content})
     Path(BOB).chmod(mode)
     before = texts()
@@ -181,7 +188,7 @@ def test_a_file_that_an_edit_would_harm_stays(cli_bed, content, mode, why):
     assert (texts(), cli_bed.is_out("bob")) == (before, True)
 
 
-def test_an_edit_keeps_the_mode_whatever_the_umask(cli_bed):
+def test_editing_file_keeps_its_mode_regardless_of_umask(cli_bed):
     Path(BOB).chmod(0o664)
     umask = os.umask(0o077)
     try:
@@ -191,14 +198,14 @@ def test_an_edit_keeps_the_mode_whatever_the_umask(cli_bed):
     assert Path(BOB).stat().st_mode & 0o777 == 0o664
 
 
-def test_only_templates_of_our_kinds_are_reported(cli_bed):
+def test_add_policies_reports_unreadable_template_only_if_it_has_lldap_kinds(cli_bed):
     write(dict.fromkeys(("accounts/a.yaml", "accounts/b.yaml.j2"), "kind: Pod\nspec: {{ pod }}\n"))
     assert "cannot be read" not in cli_bed.must(ADD_POLICIES)
     write({"accounts/c.yaml.j2": HEAD})
     assert "c.yaml.j2 cannot be read" in cli_bed.must(ADD_POLICIES, code=1)
 
 
-def test_a_long_list_is_not_parsed_again_for_each_item(cli_bed, monkeypatch):
+def test_add_policies_parses_long_list_only_once(cli_bed, monkeypatch):
     write({"accounts/all.yaml": as_list(*(user(f"person{number}") for number in range(200)))})
     monkeypatch.setattr(yaml, "compose", compose := Mock(wraps=yaml.compose))
     cli_bed.must(ADD_POLICIES)
@@ -207,7 +214,7 @@ def test_a_long_list_is_not_parsed_again_for_each_item(cli_bed, monkeypatch):
 
 
 @pytest.mark.parametrize("name", ["closed/people.yaml", "closed/accounts"])
-def test_an_output_without_access_does_not_count_as_absent(cli_bed, monkeypatch, name):
+def test_commands_report_permission_denied_for_inaccessible_output_path(cli_bed, monkeypatch, name):
     stat = Path.stat
 
     def forbid(path, **options):

@@ -1,4 +1,7 @@
-"""All commands that write files follow the folder, or say what will go wrong."""
+"""Tests that commands which write manifests take the target folder's contents into account.
+
+They use the namespace of its kustomization, and report encrypted files, variables and prefixes.
+"""
 
 from pathlib import Path
 
@@ -72,13 +75,13 @@ def run(line, files):
 
 @WRITERS
 @MOVING
-def test_new_people_go_into_the_namespace_of_the_kustomization(line, files):
+def test_new_user_file_uses_namespace_set_by_kustomization(line, files):
     code, said, written = run(line, files)
     assert (code, "moves" in said, written) == (0, False, ["identity"])
 
 
 @MOVING
-def test_an_application_that_would_be_moved_is_not_to_be_listed(files):
+def test_create_application_warns_when_kustomization_would_change_its_namespace(files):
     said = run("create application gitea -n git", files)[1]
     assert "Secrets from git to identity" in said
     assert "Add to its resources" not in said
@@ -95,7 +98,7 @@ def test_an_application_that_would_be_moved_is_not_to_be_listed(files):
         ("ben.yml", "a: [\n"),
     ],
 )
-def test_no_plain_copy_is_written_beside_a_file_that_cannot_be_read(line, name, text):
+def test_no_user_file_is_written_if_encrypted_or_broken_file_may_define_the_user(line, name, text):
     code, said, written = run(line, {f"home/accounts/{name}": text})
     assert (code, written) == (1, [])
     assert f"{name} may hold it" in said
@@ -113,7 +116,7 @@ def test_no_plain_copy_is_written_beside_a_file_that_cannot_be_read(line, name, 
         ("kustomization.yaml", "namePrefix: x-", "has a namePrefix"),
     ],
 )
-def test_what_the_new_file_does_not_follow_is_said(line, name, text, note):
+def test_commands_warn_when_new_file_does_not_follow_conventions_of_folder(line, name, text, note):
     code, said, written = run(line, {f"home/accounts/{name}": text})
     assert (code, written) == (0, ["people"])
     assert note in said
