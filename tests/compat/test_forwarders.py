@@ -1,4 +1,4 @@
-"""The `python -m tests.NAME` commands that released pages name still work."""
+"""Tests that the `python -m tests.NAME` commands documented in earlier releases still work."""
 
 import subprocess
 import sys

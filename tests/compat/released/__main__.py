@@ -1,6 +1,7 @@
-"""`python -m tests.compat.released [TREE]` adds what a release offers to tests/data/released.
+"""Records the public names of a source tree in tests/data/released.
 
-With `--check` it adds nothing, and fails if there is something to add.
+Run it as `python -m tests.compat.released [TREE]`. With `--check`, the command writes nothing, and
+fails if a public name is not recorded yet.
 """
 
 import os

@@ -14,6 +14,6 @@ LAST_VERSION: str = _ALL[-1][0]
 
 
 def versions_since(first: str) -> list[str]:
-    """Return that version and all later ones."""
+    """Return the version `first` and all later versions, oldest first."""
     versions = list(COMMITS)
     return versions[versions.index(first) :]

@@ -1,4 +1,7 @@
-"""The Python names of a tree as lines such as `workqueue:Queue.add(self, key, priority=)`."""
+"""Lists the public Python API of a source tree, and checks that a recorded API still exists.
+
+Each name is one line, such as `workqueue:Queue.add(self, key, priority=)`.
+"""
 
 import dis
 import enum
@@ -11,7 +14,8 @@ from itertools import pairwise
 from pathlib import Path
 
 PRODUCT = ("controller", "informers", "lldap", "workqueue")
-DOCUMENTED = (  # modules that the manual sends people to, or that a HarnessConfig needs
+# These modules are public because the manual refers to them or a HarnessConfig needs them.
+DOCUMENTED = (
     "controller/harness/*.py",
     "controller/clock.py",
     "controller/kube.py",
@@ -59,7 +63,7 @@ def is_ours(value):
 
 
 def members(value):
-    """Methods, properties, fields and attributes of a class, without those of Python's own."""
+    """Return the public members of a class, except those inherited from outside this project."""
     names = set()
     for each in filter(is_ours, value.__mro__ if inspect.isclass(value) else ()):
         names |= {*vars(each), *inspect.get_annotations(each), *getattr(each, "__members__", ())}
@@ -72,7 +76,11 @@ def members(value):
 
 
 def arguments(value):
-    """`=` marks an optional one. Empty for what is not called."""
+    """Return the parameter list of a function or class as text, such as `(key, priority=)`.
+
+    A trailing `=` marks an optional parameter. The result is empty if `value` is not one of this
+    project's functions or classes.
+    """
     is_class = inspect.isclass(value)
     if not (is_class or inspect.isroutine(value)) or not is_ours(value):
         return ""
@@ -80,7 +88,7 @@ def arguments(value):
         return "(class)"
     try:
         parameters = inspect.signature(value).parameters.values()
-    except ValueError:  # an exception without a constructor of its own
+    except ValueError:  # An exception class without its own constructor has no signature.
         return "(class)"
     words = []
     for each in parameters:
@@ -93,7 +101,7 @@ def arguments(value):
 
 
 def is_kept(line):
-    """Whether today's code has the name, and takes every call that the line allows."""
+    """Return whether a recorded name still exists and accepts the calls of its old signature."""
     path, name, member, words = re.fullmatch(r"(.+):(\w+)\.?(\w*)(?:\((.*)\))?", line).groups()
     try:
         value = getattr(importlib.import_module(path), name)
@@ -101,7 +109,8 @@ def is_kept(line):
     except (ImportError, AttributeError, KeyError):
         return False
     if words is None:
-        return not (member and inspect.isfunction(value))  # a property must not become a method
+        # A released property or attribute must not become a method.
+        return not (member and inspect.isfunction(value))
     if words == "class":
         return inspect.isclass(value)
     if not callable(value):
@@ -124,5 +133,5 @@ def takes(function, words):
         except TypeError:
             return False
         if any(name in names and name != given for name, given in bound.arguments.items()):
-            return False  # two have changed places
+            return False  # A positional argument would now go to a different parameter.
     return True

@@ -1,4 +1,7 @@
-"""What the tree in the working directory offers beside Python names, one line for each thing."""
+"""Lists the public names that are not Python API, such as flags, metrics, CRD fields and routes.
+
+The functions inspect the source tree in the working directory, and yield one line for each name.
+"""
 
 import argparse
 import importlib
@@ -25,7 +28,7 @@ START_SECONDS = 90
 
 
 def commands():
-    """Commands with their flags, modules that can be run, make targets with their variables."""
+    """Yield the commands with their flags, runnable modules, and make targets with variables."""
     for file in ("controller/cli.py", "controller/commands/cli.py", "sandbox/cli.py"):
         if Path(file).exists():
             yield from _flags(importlib.import_module(file[:-3].replace("/", "."))._parser())
@@ -48,7 +51,7 @@ def _flags(parser):
 
 
 def reference():
-    """Variables, metrics, reasons, events and annotations, from the pages generated from code."""
+    """Yield the variables, metrics, reasons, events and annotations listed in docs/reference."""
     for page in ("configuration", "metrics", "reasons", "events", "metadata"):
         text = Path(f"docs/reference/{page}.md").read_text()
         for name, rest in re.findall(r"(?m)^\| `([^`]+)`([^|]*)", text):
@@ -59,9 +62,9 @@ def reference():
 
 
 def manifests():
-    """Fields and names of the CRDs; files and objects of deploy/, and what overlays may patch."""
+    """Yield the files, objects and CRD fields in deploy/, and the paths that overlays may patch."""
     for file in Path("deploy").rglob("*.yaml"):
-        if file.parent.name == "templates":  # of the chart: no YAML until helm renders them
+        if file.parent.name == "templates":  # Helm templates are not valid YAML until rendered.
             continue
         yield str(file)
         for document in yaml.safe_load_all(file.read_text()):
@@ -102,7 +105,7 @@ def _pointers(path, value):
 
 
 def served():
-    """The routes of operator and sandbox, and the counters that an operator serves at its start."""
+    """Start the operator and the sandbox, and yield their HTTP routes and initial counters."""
     with _running() as urls, requests.Session() as http:
         http.trust_env = False
         deadline = time.monotonic() + START_SECONDS

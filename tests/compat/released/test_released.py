@@ -1,4 +1,4 @@
-"""Whatever a release offered is still there."""
+"""Tests that the public names of earlier releases, recorded in tests/data/released, still exist."""
 
 from fnmatch import fnmatchcase
 
@@ -10,7 +10,7 @@ from tests.support.docpages import ROOT
 
 EXCEPTIONS = {
     "python": [
-        # Inner parts of this operator that lay beside the harness. No handler imported them.
+        # These were operator internals in the harness package, and no handler imported them.
         "controller.harness.brake:*",
         "controller.harness.gate:*",
         "controller.harness.guard:*",
@@ -21,11 +21,12 @@ EXCEPTIONS = {
         "controller.harness.explain:effect_on_gate(*",
         "controller.harness.explain:Row(*, gate=,*",
         "controller.harness.explain:Row.gate",
-        # Both are called as before: a class that is a function, an attribute that is a method.
+        # Existing calls still work, although `fail` changed from a class to a function and
+        # `Registration.wake` from an attribute to a method.
         "controller.harness.handler:fail.*",
         "informers:Registration.wake",
     ],
-    # docs/run/upgrade.md says what to do about these.
+    # These fields were removed from the manifests. docs/run/upgrade.md tells users how to adapt.
     "manifests": [
         "* NetworkPolicy/lldap-operator /spec/egress/*",
         "* NetworkPolicy/lldap-operator /spec/policyTypes/1",
@@ -40,7 +41,7 @@ EXCEPTIONS = {
 @pytest.mark.parametrize(
     "part", [pytest.param(p, marks=pytest.mark.slow if p == "served" else ()) for p in PARTS]
 )
-def test_nothing_that_was_released_is_lost(part, monkeypatch):
+def test_released_names_still_exist_apart_from_listed_exceptions(part, monkeypatch):
     monkeypatch.chdir(ROOT)
     lines, patterns = released(part), EXCEPTIONS.get(part, [])
     assert lines
@@ -71,11 +72,11 @@ def test_nothing_that_was_released_is_lost(part, monkeypatch):
         ("Queue.add(self, key, *, front=)", False),
     ],
 )
-def test_each_kind_of_loss_is_seen(line, is_kept):
+def test_is_kept_detects_removed_names_and_incompatible_signatures(line, is_kept):
     assert python_api.is_kept(f"workqueue:{line}") is is_kept
 
 
-def test_a_name_that_is_not_recorded_stops_a_release():
+def test_release_check_fails_when_public_name_is_not_recorded():
     check({"python": lambda: released("python")})
     with pytest.raises(SystemExit, match="workqueue:Stack"):
         check({"python": lambda: ["workqueue:Stack()"]})

@@ -1,4 +1,4 @@
-"""What each release added: how to put it to use, and how to see that it still works."""
+"""Functions that use the features of each release, and that assert that the features still work."""
 
 from collections.abc import Callable
 from typing import NamedTuple
@@ -25,7 +25,11 @@ def person(bed, name, policy, namespace="", **spec):
 
 
 def use_accounts_and_groups(bed, *, allows_namespaces=True):
-    """Releases after 0.2.0 give the same members only if two groups allow team-b."""
+    """Create users, groups and memberships that use the features of release 0.2.0.
+
+    With `allows_namespaces`, the groups lldap_admin and payroll allow the namespace team-b.
+    Releases after 0.2.0 need that to add the same members.
+    """
     other = ["team-b"] if allows_namespaces else []
     directory = Directory(bed)
     directory.make_user("adopted")
@@ -90,7 +94,7 @@ LOGINS = {
 
 
 def assert_grants_can_be_revoked(bed):
-    """Whichever version made a grant, a Secret or an account, this one ends it."""
+    """Assert that the operator removes memberships and Secrets that another version created."""
     bed.merge(USER, "managed", {"spec": {"groups": [], "attributes": None}})
     bed.merge(USER, "initial", {"spec": {"groups": ["wiki"]}})
     bed.merge(USER, "disabled", {"spec": {"disabled": None}})
@@ -238,7 +242,10 @@ NOTED = {
 
 
 def use_the_notes_of_who_is_out(bed):
-    """Three leavers lose their objects, as with the cluster. Only heir gets a new object."""
+    """Disable two accounts, delete a third in lldap, and force-delete all three LldapUsers.
+
+    This simulates the loss of the cluster. Only the account `heir` then gets a new LldapUser.
+    """
     apply(bed, *NOTED)
     for name in ("heir", "locked-unclaimed"):
         bed.merge(USER, name, {"spec": {"disabled": True}})
@@ -266,7 +273,7 @@ class Feature(NamedTuple):
     use: Callable
     assert_works: Callable
     rules: dict
-    """The operator's rules from that release on."""
+    """The operator settings that the tests use for the release that added this feature."""
 
 
 FEATURES = {
@@ -278,7 +285,7 @@ FEATURES = {
     "0.5.0": Feature(use_the_guards, assert_the_guards_hold, GUARDS),
     "0.6.0": Feature(use_the_notes_of_who_is_out, assert_leavers_stay_out, GUARDS),
 }
-"""A release that stores nothing new needs no row."""
+"""The features by the release that added them. A release that stores nothing new has no entry."""
 
 
 def features_of(version):
@@ -286,9 +293,10 @@ def features_of(version):
 
 
 def stored_by(running, version):
-    """Return a bed in which that release has all its features in use."""
+    """Return a test bed with the data that release `version` stores when using all its features."""
     bed, features = Bed(), features_of(version)
-    if version in {"0.2.0", "0.3.0"}:  # So 0.3.0 also has members that only 0.2.0 let in.
+    # Start with 0.2.0, so that the data of 0.3.0 also has memberships that only 0.2.0 allowed.
+    if version in {"0.2.0", "0.3.0"}:
         with running("0.2.0", bed) as old:
             features.pop(0).use(old, allows_namespaces=False)
     with running(version, bed) as old:

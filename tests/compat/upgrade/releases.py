@@ -14,7 +14,7 @@ from tests.compat.released.commits import COMMITS
 from tests.support.bed import HASH_KEY_FILE, ROOT
 
 PRODUCT = ("controller", "informers", "lldap", "workqueue")
-# These start the product or raise its errors, so they must be the release's too.
+# These modules start the operator or raise its exceptions, so they must come from the old release.
 GLUE = (
     "tests.support.bed",
     "tests.support.beds",
@@ -27,7 +27,10 @@ CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 
 @pytest.fixture(scope="session")
 def running(tmp_path_factory):
-    """`with running("0.4.0", bed, **rules) as old` lets that release work on the bed's servers."""
+    """Return a context manager factory that runs an earlier release on a test bed's servers.
+
+    Use it as `with running("0.4.0", bed, **settings) as old`.
+    """
 
     @functools.cache
     def release(version):
@@ -54,14 +57,14 @@ def _check_out(commit, folder):
 
 
 class Release:
-    """An older tree, whose modules are in `sys.modules` only while it runs."""
+    """An earlier release's source tree, whose modules are in `sys.modules` only while it runs."""
 
     def __init__(self, folder):
         self._folder, self._modules = folder, {}
 
     @contextmanager
     def running(self, bed, rules):
-        """Install its CRDs in a bed, and yield its operator there."""
+        """Install the release's CRDs, and yield a bed that runs its operator on `bed`'s servers."""
         install_definitions(bed, self._folder)
         present = _unload()
         sys.modules.update(self._modules)
@@ -120,6 +123,6 @@ def upgrade(bed, **rules):
 
 
 def work(bed):
-    """Give the operator time for its minutes of grace and a resync."""
+    """Run the operator for 14 simulated minutes, which covers its grace periods and a resync."""
     bed.run(5)
     bed.run(840, step=70)

@@ -1,4 +1,4 @@
-"""What people have in lldap and in the cluster, to compare before and after an upgrade."""
+"""Reads the state of lldap and the cluster, so that tests can compare it across an upgrade."""
 
 import base64
 
@@ -23,7 +23,7 @@ def secrets(bed):
 
 
 def logins(bed):
-    """Which password works, for each account that has a known one."""
+    """Return a label for each account's working password, omitting accounts with no known one."""
     kept = secrets(bed)
     return {
         user: name
@@ -34,14 +34,17 @@ def logins(bed):
 
 
 def stored(bed):
-    """Return what people have in lldap, to the byte, with the Secrets and every Ready condition."""
+    """Return lldap's accounts and groups, the Secrets' passwords and every Ready condition.
+
+    The operator's own `kubernetes-` attributes and `modified_date` are left out.
+    """
     state = bed.lldap.snapshot()
     rows = {
         row.columns["uuid"]: (
             {k: v for k, v in row.columns.items() if k != "modified_date"},
             {k: v for k, v in row.attributes.items() if not k.startswith("kubernetes-")},
             row.links,
-            # The operator may lock a disabled account out once more.
+            # Ignore a disabled account's password, because the operator may replace it again.
             None if row.columns.get("mail", "").endswith(".invalid") else row.password,
         )
         for row in (*state.users.rows.values(), *state.groups.rows.values())

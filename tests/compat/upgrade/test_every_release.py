@@ -1,4 +1,4 @@
-"""What a release stored with all its features in use works after an upgrade and a rollback."""
+"""Tests that the data of each release since 0.2.0 still works after an upgrade and a rollback."""
 
 import pytest
 
@@ -20,21 +20,22 @@ CASES = [
     (version, last)
     for version in versions_since("0.2.0")
     for last in ("upgrade", "rollback", "second upgrade")
-    # 0.3.0 restores fewer members of a group, as test_special_cases.py shows.
+    # 0.3.0 restores only some members of a deleted group, so test_special_cases.py
+    # tests that rollback separately.
     if (version, last) != ("0.3.0", "rollback")
 ]
 
 
 def upgrade_for_the_first_time(bed, version, rules):
-    """Nothing changes, except what is named here."""
+    """Upgrade from `version`, and assert that only the changes expected for that version happen."""
     before, expected = stored_but_members(bed), members(bed)
     bed.clear_logs()
     upgrade(bed, **rules)
     match version:
-        case "0.2.0":  # Today's rules would take members out of these two groups.
+        case "0.2.0":  # These two groups have members that the current version would not add.
             warned = {name for name, kind, _, _ in bed.events.seen if kind == "Warning"}
             assert {"LldapGroup admins-too", "LldapGroup payroll"} <= warned
-        case "0.3.0":  # It left the members in a group that is in the recycle bin.
+        case "0.3.0":  # 0.3.0 kept the members of a group in the recycle bin.
             assert expected.pop(name_in_the_bin(bed)) == {"first", "guest"}
         case "0.4.0":
             assert bed.mutations() == ["updateUser"], "only the disabled account gets its note"
@@ -53,10 +54,11 @@ def assert_all_work(bed, features):
 
 
 @pytest.mark.parametrize(("version", "last"), CASES)
-def test_all_that_a_release_stored_is_unchanged_and_works(running, version, last):
+def test_data_stored_by_earlier_release_survives_upgrade_and_rollback(running, version, last):
     bed, features = stored_by(running, version), features_of(version)
     old_rules = features[-1].rules
-    rules = GUARDS if version == "0.4.0" else old_rules  # That upgrade brings the guards.
+    # The upgrade from 0.4.0 also turns on the guards against mass deletion and recreating accounts.
+    rules = GUARDS if version == "0.4.0" else old_rules
     upgrade_for_the_first_time(bed, version, rules)
     before = stored(bed)
     if last != "upgrade":

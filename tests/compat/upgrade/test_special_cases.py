@@ -1,4 +1,7 @@
-"""What holds for one release only, such as the steps before a rollback in docs/run/upgrade.md."""
+"""Tests upgrade and rollback behaviour that is specific to one release.
+
+This includes the manual steps that docs/run/upgrade.md requires before a rollback.
+"""
 
 from datetime import timedelta
 
@@ -43,30 +46,31 @@ pytestmark = pytest.mark.slow
 # --- 0.2.0 ------------------------------------------------------------------------------------
 
 
-def test_what_was_revoked_during_the_upgrade_is_taken_away(running):
+def test_access_revoked_during_upgrade_from_0_2_0_is_removed_in_lldap(running):
     bed = stored_by(running, "0.2.0")
     install_definitions(bed, ROOT)
     bed.start()
     assert_grants_can_be_revoked(bed)
 
 
-def test_what_the_release_revoked_after_a_rollback_stays_revoked(running):
+def test_access_revoked_after_rollback_to_0_2_0_stays_revoked_after_next_upgrade(running):
     bed = stored_by(running, "0.2.0")
     upgrade(bed)
     with running("0.2.0", bed) as old:
         work(old)
         assert_grants_can_be_revoked(old)
     before = stored(bed)
-    # The release called a membership unready once its LldapUser was gone.
+    # Only 0.2.0 reports an LldapMembership as not ready once its LldapUser is gone.
     before["LldapMembership", "team-a", "twin"] = ("True", "Verified")
-    # This group has no kept member left, and lldap_admin does not allow its namespace.
+    # admins-too includes lldap_admin, which does not allow the namespace team-b. The group was
+    # ready only while it still had a member that 0.2.0 had added.
     before["LldapGroup", "team-b", "admins-too"] = ("False", "DependencyNotReady")
     upgrade(bed)
     assert_unchanged(before, stored(bed))
 
 
-def test_what_only_this_version_offers_survives_a_rollback_and_the_next_upgrade(running):
-    """docs/run/upgrade.md says to change GenerateOnce, which the release's CRDs do not have."""
+def test_passwords_and_recycle_bin_survive_rollback_to_0_2_0_and_next_upgrade(running):
+    """The CRDs of 0.2.0 lack GenerateOnce, so change it first, as docs/run/upgrade.md says."""
     bed = stored_by(running, "0.2.0")
     rules = {"recycle_bin_seconds": 7 * 86_400.0}
     upgrade(bed, **rules)
@@ -95,7 +99,7 @@ def test_what_only_this_version_offers_survives_a_rollback_and_the_next_upgrade(
 # --- 0.3.0 ------------------------------------------------------------------------------------
 
 
-def test_a_secret_with_the_default_name_works_after_a_rollback_once_it_is_named(running):
+def test_generated_password_survives_rollback_to_0_3_0_if_spec_names_default_secret(running):
     bed = stored_by(running, "0.3.0")
     upgrade(bed, **RULES)
     bed.user("short", passwordPolicy="Generate")
@@ -108,7 +112,7 @@ def test_a_secret_with_the_default_name_works_after_a_rollback_once_it_is_named(
         assert (secrets(old)["short-password"], old.login("short", password)) == (password, 200)
 
 
-def test_the_release_restores_what_this_version_has_kept_in_the_bin(running):
+def test_user_and_group_in_recycle_bin_can_be_restored_after_rollback_to_0_3_0(running):
     bed = stored_by(running, "0.3.0")
     upgrade(bed, **RULES)
     with running("0.3.0", bed, **RULES) as old:
@@ -143,7 +147,7 @@ def profile(bed, name):
 
 
 @pytest.mark.parametrize("crds", ["older", "newer"])
-def test_a_rollback_erases_no_profile_but_enforces_what_a_spec_still_declares(bed, running, crds):
+def test_rollback_to_0_4_0_overwrites_only_profile_fields_declared_in_spec(bed, running, crds):
     directory, own = Directory(bed), {"profilePolicy": "InitialOnly"}
     declared = {"displayName": "Declared", "attributes": attributes(sshkey=["declared"])}
     with running("0.4.0", bed, **RULES) as old:
@@ -181,7 +185,9 @@ def test_a_rollback_erases_no_profile_but_enforces_what_a_spec_still_declares(be
     assert {profile(bed, name) for name in undeclared} == {("Own", "own")}
 
 
-def test_the_release_creates_an_account_again_unless_its_object_was_deleted_first(bed, running):
+def test_rollback_to_0_4_0_recreates_account_deleted_in_lldap_if_its_object_still_exists(
+    bed, running
+):
     names = ("settled", "forgotten")
     for name in names:
         person(bed, name, "GenerateOnce", groups=["staff"])
@@ -203,7 +209,7 @@ def pass_days(bed, days):
     bed.run(60, step=20)
 
 
-def test_the_release_leaves_held_deletions_as_they_are_until_the_next_upgrade(bed, running):
+def test_held_deletions_stay_held_through_rollback_to_0_4_0_and_next_upgrade(bed, running):
     directory, people = Directory(bed), ("held", "reverted", "confirmed", "expiring")
     tomorrow = bed.clock.now() + timedelta(days=1)
     for name in people:
@@ -250,7 +256,7 @@ def rebuilt(running):
     return bed
 
 
-def test_the_upgrade_notes_who_is_out_and_a_hold_outlasts_the_rebuild(rebuilt):
+def test_lock_outs_and_held_deletions_survive_upgrade_from_0_5_0_and_cluster_rebuild(rebuilt):
     assert (states(rebuilt), members(rebuilt)["home"]) == (OUT, {"stays", *HELD})
     confirm(rebuilt, *HELD)
     work(rebuilt)
@@ -258,7 +264,9 @@ def test_the_upgrade_notes_who_is_out_and_a_hold_outlasts_the_rebuild(rebuilt):
 
 
 @pytest.mark.parametrize("is_prepared", [True, False])
-def test_a_rollback_enables_whom_no_spec_disables(rebuilt, running, is_prepared):
+def test_rollback_to_0_5_0_enables_disabled_account_unless_spec_sets_disabled(
+    rebuilt, running, is_prepared
+):
     if is_prepared:
         rebuilt.merge(USER, "locked", {"spec": {"disabled": True}})
     expected = OUT if is_prepared else OUT | {"locked": VERIFIED}

@@ -1,9 +1,11 @@
-"""Compare a real lldap with the embedded one: `python -m tests.e2e.reallldap http://127.0.0.1:17170`.
+"""Compare a real lldap with the sandbox's: `python -m tests.e2e.reallldap http://127.0.0.1:17170`.
 
-Each case of tests/e2e/reallldap is played on both, and whatever they show differently is
-printed. With KUBEBUILDER_ASSETS set the real one is played with a real API server. Its
-administrator is `admin` with the password of the tests; all that it holds beside its built-in
-groups and that account is deleted before each case, so it must be one to play with.
+The command runs each scenario of tests/e2e/reallldap/cases.py on both servers, and prints the
+results that differ. If KUBEBUILDER_ASSETS is set, the run on the real lldap also uses a real API
+server. The real lldap needs the account `admin` with the admin password of the tests.
+
+Use a throw-away server. Before each scenario, the command deletes all other accounts, and all
+groups and attributes that are not built in.
 """
 
 import argparse
@@ -26,7 +28,7 @@ def say(text):
 
 
 def empty(bed):
-    """Delete all that people or earlier cases made."""
+    """Delete all accounts except `admin`, and all groups and attributes that are not built in."""
     admin = LldapAdmin(bed)
     found = admin.ask("{users {id} groups {id displayName}}")
     for user in found["users"]:
@@ -45,7 +47,7 @@ def empty(bed):
 
 @contextmanager
 def real_bed(url, plane):
-    """An operator in front of the real lldap, emptied."""
+    """Empty the real lldap at `url`, and yield a test bed whose operator uses that server."""
     made = type("RealLldapBedHere", (RealLldapBed,), {"url": url})
     with ExitStack() as stack:
         first = made()

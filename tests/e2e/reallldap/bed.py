@@ -1,4 +1,4 @@
-"""A bed whose lldap is a real one, somewhere else; the API server is the sandbox's or real."""
+"""Connects a test bed (`Bed`) to a real lldap over HTTP, and provides an admin client for lldap."""
 
 import functools
 import time
@@ -31,22 +31,27 @@ DIRECTORY = """{
 
 
 class RealLldap:
-    """Has of the embedded lldap what a Bed needs, and sends every call on by HTTP. One thread."""
+    """A replacement for the sandbox's lldap that forwards each call to a real server over HTTP.
+
+    It implements only the methods that a `Bed` needs, and is not thread-safe.
+    """
 
     def __init__(self, url, clock):
         self.clock = clock
         self.hooks = []
         self.log = []
         self._url = url.rstrip("/")
-        self._dated_at = clock.monotonic(), time.monotonic()  # when a password last got its date
+        # When lldap last set a password's modification date, by the test's clock and in real time.
+        self._dated_at = clock.monotonic(), time.monotonic()
         self._http = requests.Session()
         self._http.trust_env = False
-        # lldap heeds the cookie of an earlier login more than the Authorization header.
+        # Keep no cookies, because lldap prefers a login cookie to the Authorization header.
         self._http.cookies.set_policy(DefaultCookiePolicy(allowed_domains=[]))
-        self._http.headers["Connection"] = "close"  # lldap ends an idle one just as it is used
+        # Do not reuse connections, because lldap may close an idle connection as a request begins.
+        self._http.headers["Connection"] = "close"
 
     def send(self, call):
-        """See sandbox.lldap.server.Lldap."""
+        """Log the call, run it through the test's hooks, and return lldap's response."""
         entry = Entry(call)
         self.log.append(entry)
         forward = self._forward
@@ -57,7 +62,7 @@ class RealLldap:
         return response
 
     def handle(self, method, path, headers, body):
-        """See sandbox.lldap.server.Lldap."""
+        """Send an HTTP request to lldap without logging it or running the test's hooks."""
         return self._forward(Call("", method, path, headers, body))
 
     def _forward(self, call):
@@ -80,7 +85,11 @@ class RealLldap:
         return Response(answer.status_code, list(answer.headers.items()), answer.content)
 
     def _catch_up_with_clock(self):
-        """MariaDB keeps whole seconds: a second on the test's clock must pass for lldap too."""
+        """Sleep for up to a second, so that real time keeps up with the test's clock.
+
+        MariaDB stores dates in whole seconds. Without the sleep, two password changes that are
+        far apart on the test's clock could get the same date in lldap.
+        """
         by_clock, in_fact = self._dated_at
         behind = min(self.clock.monotonic() - by_clock, 1.0) - (time.monotonic() - in_fact)
         time.sleep(max(behind, 0.0))
@@ -95,8 +104,8 @@ def _forwarded(hook, forward, call):
 
 
 def use_real_lldap(bed, url):
-    """Put a real lldap in the place of the embedded one, before an operator starts."""
-    bed.lldap = RealLldap(url, bed.clock)  # has what a Bed needs of it
+    """Replace the bed's sandbox lldap with a real server. Call this before the operator starts."""
+    bed.lldap = RealLldap(url, bed.clock)
     bed.stretch = Argon2(permits=1)
 
 
@@ -108,7 +117,7 @@ def hang_up(bed):
 
 
 class RealLldapBed(Bed):
-    """The sandbox's API server and a real lldap."""
+    """A test bed that combines the sandbox's API server with the real lldap at `url`."""
 
     url = ""
 
@@ -119,18 +128,22 @@ class RealLldapBed(Bed):
 
 
 class LldapAdmin:
-    """The administrator of a bed's lldap, real or not, by its own interface."""
+    """A GraphQL client that is logged in to the bed's lldap, by default as `admin`."""
 
     def __init__(self, bed, user="admin", password=ADMIN_PASSWORD):
         self.session = log_in(bed.lldap, user, password)
 
     def ask(self, query, **variables):
-        """The answer's data, or its errors' texts."""
+        """Send a GraphQL query, and return its data, or the list of error messages if it fails."""
         answer = orjson.loads(self.session.send(query, **variables).body)
         return [each["message"] for each in answer.get("errors") or []] or answer["data"]
 
     def directory(self):
-        """Everything that stands there, without what differs each time or by release."""
+        """Return all accounts, groups and attribute schemas in a form that tests can compare.
+
+        Values that vary between runs or lldap versions, such as dates and UUIDs, are masked or
+        left out.
+        """
         found = self.ask(DIRECTORY)
         for each in [*found["users"], *found["groups"]]:
             each["attributes"] = {
@@ -152,7 +165,7 @@ class LldapAdmin:
         return found
 
     def identities(self):
-        """The uuids of users and groups by name."""
+        """Return the UUID of each account and group, keyed by username or by "group NAME"."""
         found = self.ask("{users {id uuid} groups {displayName uuid}}")
         users = {user["id"]: user["uuid"] for user in found["users"]}
         return users | {f"group {each['displayName']}": each["uuid"] for each in found["groups"]}
@@ -195,17 +208,18 @@ def _varies(attribute):
 
 def _without_ids(attribute):
     if attribute["name"] in {PASSWORD_ATTRIBUTE, FORMER_OWNER_ATTRIBUTE}:
-        return [each.split()[0] for each in attribute["value"]]  # A uid and a date follow.
+        # Keep only the first word, because the UID and the date after it vary between runs.
+        return [each.split()[0] for each in attribute["value"]]
     if attribute["name"] != GRANTS_ATTRIBUTE:
         return attribute["value"]
     return without_ids(attribute["value"])
 
 
-# --- what a case shows, and how it looks -----------------------------------------------------
+# --- Helpers for the scenarios in cases.py ---------------------------------------------------
 
 
 def shown(bed, *objects):
-    """Ready and its message, by object."""
+    """Return the status, reason and message of each object's Ready condition."""
     return {
         f"{kind} {name}": [*bed.ready(kind, name), bed.message(kind, name)]
         for kind, name in objects
@@ -217,7 +231,10 @@ def stood(bed):
 
 
 def calls(bed):
-    """What was changed since the last look; objects of different kinds come in any order."""
+    """Return the mutations that the operator has sent to lldap, and clear the logs.
+
+    The list is sorted, because objects of different kinds are reconciled in no fixed order.
+    """
     found = sorted(bed.mutations())
     bed.clear_logs()
     return found

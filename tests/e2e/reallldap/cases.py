@@ -1,4 +1,7 @@
-"""The main cases, as they go on any lldap; each yields what was seen, step by step."""
+"""Scenarios that run on both a real lldap and the sandbox's lldap, to compare the two.
+
+Each scenario is a generator that yields a label and an observed value after each step.
+"""
 
 from base64 import b64encode
 
@@ -91,7 +94,9 @@ def renames(bed):
     yield "calls", calls(bed)
     for kind, name in (("LldapMembership", "old"), ("LldapGroup", "team")):
         bed.delete(kind, name)
-        bed.run(5)  # of both at once either may be first: then the edge goes with its group
+        # Finish each deletion before the next. Otherwise the group might be deleted first, which
+        # removes the membership too, and the calls would differ between runs.
+        bed.run(5)
     yield "deleted", [calls(bed), stood(bed)]
 
 
@@ -123,7 +128,8 @@ def adoption(bed):
     admin.add("reader", readers)
     admin.make_group("empty")
     admin.make_group("full", "boss")
-    bed.start()  # its bulk read knows them all
+    # Restart the operator, so that its first read of lldap includes these accounts and groups.
+    bed.start()
     for name in ("plain", "reader"):
         bed.user(name, displayName="Taken")
     for name in ("empty", "full"):
@@ -174,9 +180,10 @@ def passwords(bed):
 
 
 def _speaks_opaque_4(bed):
-    """Whether the server knows the endpoint that only the newer protocol has.
+    """Return whether lldap has the endpoint that exists only in servers with OPAQUE 4.
 
-    On a path that it does not know, a real one shows its front page.
+    That endpoint rejects an empty request with HTTP 400. A real lldap without the endpoint
+    responds with its front page instead.
     """
     answer = bed.lldap.handle("POST", "/auth/opaque/v07/login/start", {}, b"")
     return answer.status == 400
@@ -250,7 +257,7 @@ def built_in_groups(bed):
 
 
 def a_restore_from_a_backup(bed):
-    """The objects come back without status and with other uids; lldap stays as it is."""
+    """Recreate the objects with new UIDs and no status, while lldap keeps its data."""
     bed.secret("pw", FIRST)
     LldapAdmin(bed).make_user("adopted")
 
@@ -268,7 +275,8 @@ def a_restore_from_a_backup(bed):
     bed.run(15)
     yield "made", [shown(bed, *objects), calls(bed)]
     before, ids = stood(bed), LldapAdmin(bed).identities()
-    for kind, name in objects:  # as an etcd that is lost: the operator is told of nothing
+    # Simulate the loss of etcd by removing the objects before the operator can finalize them.
+    for kind, name in objects:
         path = bed.path(kind, "team-a", name)
         without = {"metadata": {"finalizers": None}}
         bed.admin.patch(path, without, content_type="application/merge-patch+json")
@@ -284,7 +292,7 @@ def a_restore_from_a_backup(bed):
 
 
 def examples(bed):
-    """The example manifests, applied and deleted in both orders."""
+    """Apply and delete the example manifests, first in their own order and then in reverse."""
     body = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": OPERATOR_NAMESPACE}}
     bed.admin.post("/api/v1/namespaces", body)
     bed.start(
@@ -319,7 +327,7 @@ def examples(bed):
 
 
 def limits(bed):
-    """The longest names and values that the CRDs let through, and a mark of the longest kind."""
+    """Apply the longest names and values that the CRDs allow, which give a long owner attribute."""
     attribute = "a" * 64
     bed.schema(attribute)
     bed.schema("photo", kind="JpegPhoto")
@@ -354,12 +362,12 @@ def limits(bed):
 
 
 def taken(answer):
-    """Whether lldap did it; each database refuses in its own words."""
+    """Return whether lldap accepted the request. Error texts vary by database, so ignore them."""
     return isinstance(answer, dict)
 
 
 def names(bed):
-    """What lldap takes for a name, and what it takes for the same one."""
+    """Try unusual names, to see which of them lldap accepts and which it treats as duplicates."""
     admin = LldapAdmin(bed)
     query = (
         "mutation($n: String!) {addUserAttribute(name: $n, attributeType: STRING, isList: false, "
@@ -377,7 +385,7 @@ def names(bed):
 
 
 def accents(bed):
-    """To lldap, names that differ by an accent are two names. To MariaDB they are one."""
+    """Create two groups whose names differ by an accent. Only MariaDB treats them as duplicates."""
     admin = LldapAdmin(bed)
     query = "mutation($n: String!) {createGroup(name: $n) {displayName}}"
     for name in ("İstanbul", "istanbul"):
@@ -385,7 +393,7 @@ def accents(bed):
 
 
 def object_classes(bed):
-    """What the operator adds, and what lldap makes of a name that it has in other letters."""
+    """Let the operator add object classes, then add and delete classes with other capitals."""
     admin = LldapAdmin(bed)
     query = "{schema{userSchema{K extraLdapObjectClasses} groupSchema{K extraLdapObjectClasses}}}"
     query = query.replace("K", "ldapObjectClasses{objectClass isHardcoded}")
@@ -404,7 +412,7 @@ def object_classes(bed):
 
 
 def groups_of_users(bed):
-    """What spec.groups makes, and who else is in a group with exact members."""
+    """Join groups through `spec.groups`, then add an undeclared member despite `exactMembers`."""
     admin = LldapAdmin(bed)
     bed.secret("pw", FIRST)
     for name in ("family", "media"):
@@ -429,7 +437,8 @@ def eq(field, value):
     return {"eq": {"field": field, "value": value}}
 
 
-FILTERS = [  # of the kinds that the operator asks by
+# These are the kinds of user filter that the operator sends to lldap.
+FILTERS = [
     eq("id", "PLAIN"),
     eq("email", "READER@by-hand.example"),
     {"any": [eq("id", "PLAIN"), {"any": [eq("id", "reader")]}]},
@@ -467,7 +476,7 @@ OWN = """{user(userId: "plain") {id email displayName firstName lastName avatar
 
 
 def rights(bed):
-    """What a password manager, a reader and a plain user may do."""
+    """Try queries and mutations as a password manager, a read-only user and an ordinary user."""
     admin = LldapAdmin(bed)
     version = Version.V4_0 if _speaks_opaque_4(bed) else Version.V0_7
     for name, group in (("manager", 2), ("reader", 3), ("plain", None), ("other", None)):
@@ -518,7 +527,7 @@ ODD = [
 
 
 def pictures_and_dates(bed):
-    """What lldap takes for a JPEG, and dates that the operator takes for none."""
+    """Check which malformed JPEGs lldap accepts, and which dates that the operator would reject."""
     bed.schema("moment", kind="DateTime")
     bed.run(3)
     admin = LldapAdmin(bed)

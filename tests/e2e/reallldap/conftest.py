@@ -1,4 +1,4 @@
-"""The lldap of the tests that are marked with `on_real_servers`."""
+"""Provides the fixture that runs a real lldap for tests decorated with `on_real_servers`."""
 
 import pytest
 

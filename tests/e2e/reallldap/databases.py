@@ -34,7 +34,10 @@ def _data_folder(*levels):
 
 @contextmanager
 def _serving(command, folder, is_ready, stop=signal.SIGKILL):
-    """Run a server whose data nobody needs afterwards. Its orderly shutdown may hang."""
+    """Run a database server until the `with` block ends, and then send it the signal `stop`.
+
+    The default is SIGKILL, because a graceful shutdown may hang and the data is not needed again.
+    """
     log = folder / "database.log"
     with (
         log.open("wb") as output,
@@ -67,15 +70,15 @@ def postgresql(folder):
     def is_ready():
         return subprocess.run(ready, check=False).returncode == 0
 
-    with _serving(command, folder, is_ready, signal.SIGQUIT):  # This ends its children too.
+    with _serving(command, folder, is_ready, signal.SIGQUIT):  # SIGQUIT also ends child processes.
         yield f"postgres://lldap@127.0.0.1:{port}/postgres"
 
 
 @contextmanager
 def mariadb(folder):
-    """The collation is the default of Debian's MariaDB 10.11. It ignores case and accents."""
+    """Run MariaDB with Debian's default collation for 10.11, which ignores case and accents."""
     data, (port,) = folder / "mariadb", free_ports(1)
-    _data_folder(data, data / "lldap")  # To MariaDB, a folder is a database.
+    _data_folder(data, data / "lldap")  # MariaDB treats the subfolder as an empty database.
     command = [
         _program("mariadbd"),
         "--no-defaults",

@@ -1,4 +1,4 @@
-"""The shipped program with the shipped rights, between a real API server and a real lldap."""
+"""Runs the operator as a process with its shipped RBAC roles, a real API server and real lldap."""
 
 import base64
 import subprocess
@@ -22,7 +22,11 @@ SECONDS = 60.0
 
 
 class Installation(Kubectl):
-    """Time is real and resync is off. All ends with `stack`; `ldap` is bound as lldap's admin."""
+    """An operator process and its lldap server, which both stop when `stack` closes.
+
+    The operator uses the real clock, and periodic resyncs are off by default. The attribute `ldap`
+    is an LDAP connection that is bound as lldap's admin.
+    """
 
     def __init__(self, stack, plane, version, folder, **environ):
         self._stack, self._folder = stack, folder
@@ -67,7 +71,7 @@ class Installation(Kubectl):
 
     @contextmanager
     def configured(self, **environ):
-        """Let an operator with other settings work in place of the usual one."""
+        """Restart the operator with these environment variables for the length of the block."""
         self.operator.kill()
         self.operator = self.start("configured", **environ)
         try:
@@ -85,12 +89,12 @@ class Installation(Kubectl):
         return done.returncode, done.stdout or done.stderr
 
     def wait(self, kind, name, reason="Verified", namespace=""):
-        """Until Ready has that reason for the spec that is there."""
+        """Wait until the object's Ready condition has `reason` for the current spec."""
         what = f"{kind} {name} is {reason}; the logs are in {self._folder}"
         wait_until(lambda: self.current(kind, name, namespace)[1] == reason, what, SECONDS)
 
     def edit(self, kind, name, reason="Verified", namespace="", **spec):
-        """Change fields of the spec, and wait."""
+        """Patch fields of the object's spec, and wait until its Ready condition has `reason`."""
         self.merge(kind, name, {"spec": spec}, namespace)
         self.wait(kind, name, reason, namespace)
 
@@ -98,7 +102,7 @@ class Installation(Kubectl):
         return base64.b64decode(self.get("Secret", secret, namespace)["data"]["password"]).decode()
 
     def set_password(self, user, password):
-        """In lldap itself."""
+        """Set the account's password directly in lldap, without the operator."""
         session = self.by_hand.session
         assert session.register(user, password, self._speaks, Argon2(permits=1)) == (200, 200)
 
@@ -106,7 +110,7 @@ class Installation(Kubectl):
         return binds(self.ldap_port, user, password)
 
     def notes(self, name, reason):
-        """Of the events about an object."""
+        """Return the messages of the events that have `reason` and concern the named object."""
         events = self.admin.get(f"/apis/events.k8s.io/v1/namespaces/{self.home}/events")["items"]
         return [
             e["note"] for e in events if (e["regarding"]["name"], e["reason"]) == (name, reason)

@@ -1,4 +1,4 @@
-"""What an application sees of lldap: binds and searches on its LDAP port."""
+"""A small LDAP client, with which tests bind and search in lldap as an application would."""
 
 import socket
 from contextlib import closing
@@ -10,7 +10,7 @@ SECONDS = 30.0
 
 
 class Ldap:
-    """One connection. One thread."""
+    """A connection to lldap's LDAP port. It is not thread-safe."""
 
     def __init__(self, port):
         self._socket = socket.create_connection(("127.0.0.1", port), SECONDS)
@@ -20,21 +20,21 @@ class Ldap:
         self._socket.close()
 
     def bind(self, user, password):
-        """Whether lldap takes the password."""
+        """Bind as `user`, and return whether lldap accepts the password."""
         self._client.bind_simple(f"uid={user},ou=people,{BASE}", password)
         code = self._exchange()[-1].result.result_code
         assert code.name in {"SUCCESS", "INVALID_CREDENTIALS"}
         return code.name == "SUCCESS"
 
     def members(self, group):
-        """Whom an application finds that admits this group."""
+        """Return the usernames that a `memberOf` search for the group finds."""
         return self._values(f"(memberOf=cn={group},ou=groups,{BASE})", "uid")
 
     def attribute(self, user, name):
         return self._values(f"(uid={user})", name)
 
     def group_values(self, query, name):
-        """The values of an attribute in the groups that a filter finds."""
+        """Return the values of attribute `name` in the groups that match the filter `query`."""
         return self._values(query, name, "groups")
 
     def _values(self, query, name, unit="people"):
@@ -55,6 +55,6 @@ class Ldap:
 
 
 def binds(port, user, password):
-    """Whether the user can log in to an application."""
+    """Return whether an LDAP bind with this username and password succeeds on a new connection."""
     with closing(Ldap(port)) as connection:
         return connection.bind(user, password)

@@ -1,4 +1,4 @@
-"""People with a known password in an installation."""
+"""Creates LldapUsers with known passwords in an `Installation`."""
 
 USER, GROUP, MEMBERSHIP = "LldapUser", "LldapGroup", "LldapMembership"
 
@@ -10,7 +10,11 @@ def login(name, policy):
 
 
 def person(site, name, *groups, policy="Manage"):
-    """Returns the password, which is the person's own where the policy allows it."""
+    """Create an LldapUser, check that its account can bind, and return the password.
+
+    With the policies InitialOnly and Ignore, the password is then set directly in lldap, as if the
+    person had chosen it.
+    """
     if not policy.startswith("Generate"):
         site.secret(name, FIRST)
     site.user(name, groups=list(groups), **login(name, policy))

@@ -1,4 +1,4 @@
-"""Real lldap servers on loopback: the programs `lldap-VERSION` in the folder LLDAP_SERVERS.
+"""Runs real lldap servers on loopback, from the programs `lldap-VERSION` in LLDAP_SERVERS.
 
 Each of VERSIONS runs on SQLite. LLDAP_DATABASES="postgresql mariadb" adds the newest release on
 each of these databases to SERVERS, under a name such as "0.6.3+mariadb".
@@ -34,7 +34,7 @@ needs_servers = pytest.mark.skipif(not VERSIONS, reason="needs real lldap server
 
 
 class LldapProcess:
-    """One of SERVERS with an empty database. Both end with `stack`."""
+    """A real lldap process with an empty database. Both are removed when `stack` closes."""
 
     def __init__(self, name, stack, **settings):
         self.version, _, database = name.partition("+")
@@ -69,14 +69,18 @@ class LldapProcess:
         self._running.close()
 
     def restart(self, **settings):
-        """The settings last until the next restart."""
+        """Restart lldap, with `settings` overriding its configuration until the next restart."""
         self.stop()
         server = self._start(**settings)
         wait_until(lambda: server.poll() is not None or answers(self.url), "lldap answers", 120)
         assert server.poll() is None, f"lldap {self.version} did not start"
 
     def change_key(self, **settings):
-        """Give lldap another key seed, by default as its own error message advises."""
+        """Change lldap's key seed, which makes all stored passwords invalid.
+
+        lldap runs once with `settings` to accept the new key. By default, these are the variables
+        that lldap's error message about a changed key recommends.
+        """
         self._settings["KEY_SEED"] += " and one more"
         advised = {"FORCE_UPDATE_PRIVATE_KEY": "true", "FORCE_LDAP_USER_PASS_RESET": "true"}
         self.run_once(**settings or advised)
@@ -89,17 +93,18 @@ class LldapProcess:
 
     def _start(self, **settings):
         environ = {f"LLDAP_{key}": str(value) for key, value in (self._settings | settings).items()}
-        # Each login fills 50 MiB for Argon2, which is a quarter cheaper with large pages.
+        # Huge pages make a login a quarter cheaper, because Argon2 fills 50 MiB of memory for each.
         environ["GLIBC_TUNABLES"] = "glibc.malloc.hugetlb=1"
         command = [FOLDER / f"lldap-{self.version}", "run", "--config-file", "lldap_config.toml"]
         server = subprocess.Popen(command, stdout=subprocess.DEVNULL, cwd=self._folder, env=environ)
         self._running.enter_context(server)
-        self._running.callback(server.kill)  # An orderly end waits for open connections.
+        # Kill the server, because a graceful shutdown would wait for open connections.
+        self._running.callback(server.kill)
         return server
 
 
 def _new_folder(stack):
-    """Make a folder with the files that lldap needs to start, in memory if that has room."""
+    """Create a folder with the files that lldap needs to start, in /dev/shm if there is room."""
     memory = Path("/dev/shm")
     has_room = memory.is_dir() and shutil.disk_usage(memory).free > 2**28
     temporary = tempfile.TemporaryDirectory(dir=memory if has_room else None)

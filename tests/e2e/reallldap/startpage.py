@@ -1,4 +1,4 @@
-"""Twenty people in a real lldap, whose admin has followed docs/start.md.
+"""Sets up a real lldap with twenty people, and runs the steps of docs/start.md against it.
 
 Helm renders the page's values, and the operator runs with those settings on the injected clock.
 kubectl is real, and talks to the sandbox's API server. The plugin runs in this process.
@@ -50,7 +50,7 @@ ATTRIBUTES = {"sshkey", "avatar", "first_name", "uidnumber"}
 
 
 def line_of_page(words):
-    """Return the page's one command that has these words."""
+    """Return the only shell command in docs/start.md that contains `words`."""
     text = "".join(block.text for block in blocks(START) if block.language == "sh")
     (line,) = {each for each in text.replace("\\\n", "").splitlines() if words in each}
     return line
@@ -79,7 +79,7 @@ class StartPageBed(RealLldapBed):
         return closing(sqlite3.connect(path))
 
     def install(self):
-        """Run the commands of step 1 that make the operator's Secret, and start the operator."""
+        """Create the operator's Secret as in step 1 of docs/start.md, and start the operator."""
         self.shell.typed = own_password(OPERATOR)
         self.type(f"{line_of_page('read ')}\n{line_of_page('create secret')}", operator=False)
         self.upgrade(VALUES)
@@ -115,7 +115,7 @@ class StartPageBed(RealLldapBed):
                 "LLDAP_BASE_DN": BASE,
             }
             if " disable " in line and "--yes" not in line:
-                line += " --yes"  # This process has no terminal on which to answer.
+                line += " --yes"  # The test has no terminal for the confirmation prompt.
             ended, said = oneadmin.command(self, *shlex.split(line)[2:], environ=environ)
         else:
             ended, said = self.shell.run(line, self.step if operator else self.api.step)
@@ -125,7 +125,7 @@ class StartPageBed(RealLldapBed):
         return said
 
     def follow_page(self):
-        """Follow the steps after the install."""
+        """Run the shell commands of docs/start.md that come after the installation."""
         lines = START.read_text().splitlines()
         steps = range(lines.index("## 2. Adopt"), lines.index("## What deleting a file does"))
         for block in (each for each in blocks(START) if each.line in steps):
@@ -162,13 +162,13 @@ class StartPageBed(RealLldapBed):
         }
 
     def locked_out(self):
-        """Return the people whose own password does not work."""
+        """Return the usernames of the people who cannot log in with their own password."""
         passwords = {user: own_password(user) for user in [*PEOPLE, "carol"]}
         passwords["admin"] = ADMIN_PASSWORD
         return {user for user, own in passwords.items() if self.login(user, own) != 200}
 
     def restart_authelia(self):
-        """Authelia reads its password only when it starts."""
+        """Simulate a restart of Authelia, which reads its password from the Secret only then."""
         source = authelia_values()["password"]
         self._authelias_password = self.stored("auth", source["secret_name"], source["path"])
 
@@ -180,7 +180,10 @@ class StartPageBed(RealLldapBed):
 
 @functools.cache
 def _database_with_people():
-    """Setting a password is costly, so each site gets a copy of one database."""
+    """Return an SQL dump of an lldap database that contains the test's accounts and groups.
+
+    Setting passwords is slow, so the dump is built once and each test loads a copy.
+    """
     with ExitStack() as stack:
         site = StartPageBed(stack)
         site.web_ui, client = LldapAdmin(site), client_of(site)

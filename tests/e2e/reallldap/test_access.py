@@ -1,6 +1,6 @@
-"""Access begins and ends as applications see it: by LDAP binds, memberOf searches and old tokens.
+"""Tests granting and revoking access with LDAP binds, memberOf searches and existing tokens.
 
-The tests of one lldap share an installation, so each has names of its own.
+All tests for one lldap server share an installation, so each test uses its own object names.
 """
 
 import csv
@@ -47,7 +47,8 @@ def expire(site, kind, name, moment):
 
 
 @pytest.mark.parametrize("policy", ["Manage", "Generate", "InitialOnly", "Ignore"])
-def test_a_disabled_account_has_no_way_in_until_it_is_enabled(site, policy):
+def test_disabled_account_loses_password_groups_and_sessions(site, policy):
+    """Enabling the account again restores its address and declared groups, but no session."""
     name = policy.lower()
     password = person(site, name, "staff", "lldap_admin", policy=policy)
     site.by_hand.make_group(f"{name}-club", name)
@@ -71,7 +72,8 @@ def test_a_disabled_account_has_no_way_in_until_it_is_enabled(site, policy):
 
 
 @pytest.mark.parametrize("kind", [USER, MEMBERSHIP])
-def test_access_ends_within_five_seconds_and_a_later_time_gives_it_back(site, kind):
+def test_access_ends_within_five_seconds_after_expires_at(site, kind):
+    """Moving `expiresAt` into the future afterwards restores the access."""
     name = kind.lower()
     person(site, name)
     site.membership(name, "lldap_admin", name=name)
@@ -93,7 +95,7 @@ def test_access_ends_within_five_seconds_and_a_later_time_gives_it_back(site, ki
     assert name in site.ldap.members("lldap_admin")
 
 
-def test_members_of_included_groups_are_found_by_member_of(site):
+def test_member_of_search_finds_members_of_included_groups(site):
     group(site, "family")
     group(site, "media", includeGroups=["family"], exactMembers=True)
     group(site, "wiki", "team-b", includeGroups=["media"], allowedNamespaces=[site.home])
@@ -112,7 +114,7 @@ def test_members_of_included_groups_are_found_by_member_of(site):
     assert site.ldap.members("wiki") == set()
 
 
-def test_the_access_command_lists_what_applications_find_and_why(site):
+def test_access_command_lists_each_group_of_user_with_source_of_membership(site):
     group(site, "coders")
     group(site, "oncall")
     group(site, "docs", includeGroups=["coders"])
@@ -138,7 +140,7 @@ def test_the_access_command_lists_what_applications_find_and_why(site):
     assert (code, "reviewed" in output) == (1, True)
 
 
-def test_an_application_searches_only_while_its_namespace_is_allowed(site):
+def test_application_can_search_ldap_only_while_readonly_group_allows_its_namespace(site):
     def admins_found():
         with closing(Ldap(site.ldap_port)) as ldap:
             assert ldap.bind("app", site.password_in("app", "team-b"))
@@ -160,7 +162,7 @@ def test_an_application_searches_only_while_its_namespace_is_allowed(site):
 
 
 @pytest.mark.parametrize("password", [FIRST, "a second password"])
-def test_a_demoted_admin_is_logged_out_also_if_the_password_changes_with_it(site, password):
+def test_demoted_admin_is_logged_out_with_or_without_password_change(site, password):
     name = password.split()[1]
     session = log_in(site.lldap, name, person(site, name, "lldap_admin"))
     assert session.rights() == "admin"
@@ -171,7 +173,7 @@ def test_a_demoted_admin_is_logged_out_also_if_the_password_changes_with_it(site
 
 
 @pytest.mark.parametrize("name", ["deleted", "demoted-first"])
-def test_a_deleted_admin_is_logged_out_though_the_password_was_unknown(site, name):
+def test_deleted_admin_is_logged_out_even_if_operator_does_not_know_password(site, name):
     session = log_in(site.lldap, name, person(site, name, "lldap_admin", policy="Ignore"))
     if name == "demoted-first":
         site.edit(USER, name, groups=[])
@@ -184,8 +186,8 @@ def test_a_deleted_admin_is_logged_out_though_the_password_was_unknown(site, nam
 
 
 @pytest.mark.parametrize("name", ["restart", "failover"])
-def test_what_expired_meanwhile_comes_before_all_other_work(site, name):
-    """With one worker, the log shows the order of the work."""
+def test_expired_user_is_reconciled_before_new_groups_after_restart_or_failover(site, name):
+    """The new operator process has one worker, so its log shows the order of the reconciles."""
     session = log_in(site.lldap, name, person(site, name, "staff"))
     site.operator.kill()
     if name == "failover":
@@ -211,16 +213,16 @@ def test_what_expired_meanwhile_comes_before_all_other_work(site, name):
     assert log.index(f"{USER} team-a/{name}: reason") < log.index(f"{GROUP} team-a/before-{name}")
 
 
-# --- a status says only what is so ---------------------------------------------------------------
+# --- Tests that the status agrees with the state in lldap ----------------------------------------
 
 
-def test_a_password_that_was_set_in_the_second_of_the_creation_is_revoked_too(site, monkeypatch):
-    """MariaDB keeps whole seconds, so there the account looks as if it had never had a password."""
+def test_disabling_user_revokes_password_set_in_same_second_as_account_creation(site, monkeypatch):
+    """MariaDB stores dates in whole seconds, so this account seems never to have had a password."""
 
     handle = site.lldap.handle
 
     def create_again(method, path, *rest):
-        """The slow part of setting a password is done before the account is created."""
+        """Recreate the account just before the last, fast request that sets its password."""
         if path.endswith("/register/finish"):
             site.by_hand.delete_user("hasty")
             site.by_hand.make_user("hasty")
@@ -243,12 +245,13 @@ def test_a_password_that_was_set_in_the_second_of_the_creation_is_revoked_too(si
     assert "cannot log in" not in site.message(USER, "hasty")
 
 
-def test_initial_only_sets_the_first_password_after_ignore_or_says_that_it_has_not(site):
+def test_changing_policy_from_ignore_to_initial_only_sets_password_or_advises_reset(site):
     site.user("late")
     site.wait(USER, "late")
     site.secret("late", FIRST)
     site.edit(USER, "late", **login("late", "InitialOnly"))
-    if site.server.version == "0.6.2":  # It does not tell whether somebody has set one meanwhile.
+    # lldap 0.6.2 does not report whether a password has been set, so the operator needs a reset.
+    if site.server.version == "0.6.2":
         assert not site.binds("late", FIRST)
         assert "lldap reset-password late" in site.message(USER, "late")
         site.annotate(USER, "late", RESET, "1")
@@ -256,7 +259,7 @@ def test_initial_only_sets_the_first_password_after_ignore_or_says_that_it_has_n
     assert site.binds("late", FIRST)
 
 
-def test_ready_names_the_groups_that_a_user_is_not_in(site):
+def test_ready_message_names_groups_that_user_could_not_join(site):
     group(site, "closed", "team-b")
     site.user("outside", groups=["closed", "absent"])
     site.wait(USER, "outside")
@@ -266,7 +269,7 @@ def test_ready_names_the_groups_that_a_user_is_not_in(site):
     assert "as declared" not in message
 
 
-def test_an_adopted_account_becomes_an_admin_only_after_its_password_is_replaced(site):
+def test_adopted_account_becomes_admin_only_after_password_is_replaced(site):
     site.by_hand.make_user("inherited")
     site.set_password("inherited", OWN)
     site.user("inherited", groups=["lldap_admin"], **login("inherited", "Manage"))
@@ -282,7 +285,7 @@ def test_an_adopted_account_becomes_an_admin_only_after_its_password_is_replaced
     site.wait(MEMBERSHIP, "inherited-staff")
 
 
-def test_a_dry_run_names_an_admin_that_was_added_since_the_last_resync(site):
+def test_exact_members_dry_run_reports_admin_added_since_last_resync(site):
     site.by_hand.make_user("intruder")
     site.by_hand.add("intruder", 1)
     preview = {"annotations": {f"{API_GROUP}/dry-run": "true"}}
@@ -304,10 +307,10 @@ def password_state(site, name):
     return site.get(USER, name)["status"]["passwordState"]
 
 
-def test_a_generated_first_password_is_forgotten_once_changed_and_a_reset_makes_another(site):
+def test_generate_once_secret_is_deleted_after_password_change_and_recreated_by_reset(site):
     first = person(site, "newcomer", "staff", policy="GenerateOnce")
     assert password_state(site, "newcomer") == "Initial"
-    time.sleep(1)  # MariaDB tells changes apart by whole seconds.
+    time.sleep(1)  # MariaDB stores the date of a password change in whole seconds.
     site.set_password("newcomer", OWN)
     site.annotate(USER, "newcomer", "reconcile-at", "1")
     wait_until(lambda: not site.exists("Secret", "newcomer"), "the Secret is deleted")
@@ -321,14 +324,14 @@ def test_a_generated_first_password_is_forgotten_once_changed_and_a_reset_makes_
     assert session.rights() == "none"
 
 
-def test_a_reset_sets_the_secret_of_initial_only_once_more(site):
+def test_password_reset_restores_password_from_secret_for_initial_only_user(site):
     person(site, "forgetful", policy="InitialOnly")
     site.annotate(USER, "forgetful", RESET, "1")
     wait_until(lambda: site.binds("forgetful", FIRST), "the reset")
     assert not site.binds("forgetful", OWN)
 
 
-def test_the_recycle_bin_locks_out_gives_back_and_deletes_in_the_end(site):
+def test_recycle_bin_restores_reapplied_user_and_group_and_deletes_expired_entries(site):
     def apply():
         group(site, "crew")
         person(site, "binned", "crew", policy="Generate")

@@ -1,4 +1,4 @@
-"""`export`, `validate` and `plan` as processes, on a real API server and each real lldap."""
+"""Tests `export`, `validate` and `plan` as processes, on a real API server and each real lldap."""
 
 import subprocess
 import sys
@@ -25,7 +25,9 @@ def people(password, **ida):
 @on_real_servers
 @pytest.mark.envtest
 @pytest.mark.skipif(not KUBECTL, reason=NO_KUBECTL)
-def test_a_change_is_planned_applied_and_exported(real_server, crds, namespace, tmp_path):
+def test_plan_lists_manifest_changes_and_export_shows_them_after_apply(
+    real_server, crds, namespace, tmp_path
+):
     environ = {
         "LLDAP_URL": real_server,
         "KUBECONFIG": str(crds.write_kubeconfig(crds.admin)),

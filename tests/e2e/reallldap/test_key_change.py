@@ -1,4 +1,7 @@
-"""With another key seed, no password of a real lldap works any more."""
+"""Tests the operator after a change of lldap's key seed has made all passwords invalid.
+
+The operator sets the passwords that it manages again. An InitialOnly user gets a Warning event.
+"""
 
 from contextlib import ExitStack
 
@@ -13,7 +16,7 @@ pytestmark = [needs_servers, pytest.mark.envtest, pytest.mark.slow]
 
 
 @pytest.mark.parametrize("server", SERVERS)
-def test_managed_passwords_are_set_again_and_other_users_get_a_warning(
+def test_operator_sets_managed_passwords_again_after_lldap_key_change(
     installed_plane, server, tmp_path
 ):
     with ExitStack() as stack:

@@ -1,4 +1,8 @@
-"""Lists and ids on real databases, where lldap answers with less or other than was asked for."""
+"""Tests two cases in which lldap on a real database may return incomplete or wrong users.
+
+A list may lack attributes while users are being created. On MariaDB, a username also matches
+an account whose name differs only by an accent.
+"""
 
 import threading
 from concurrent.futures import ThreadPoolExecutor
@@ -16,7 +20,7 @@ pytestmark = [needs_servers, pytest.mark.slow]
 
 
 @pytest.mark.parametrize("server", SERVERS)
-def test_no_user_lacks_an_attribute_while_others_are_created(server):
+def test_read_directory_loses_no_attribute_while_users_are_created_concurrently(server):
     done = threading.Event()
 
     def create(client, prefix):
@@ -43,7 +47,7 @@ def test_no_user_lacks_an_attribute_while_others_are_created(server):
 
 
 @pytest.mark.parametrize("server", SERVERS)
-def test_an_id_that_differs_by_an_accent_never_touches_the_other_account(server):
+def test_creating_and_deleting_user_leaves_account_with_accented_username_unchanged(server):
     with running_lldap(server) as (url, _), real_bed(url, None) as bed:
         bed.user("first", username="josé", firstName="José")
         bed.settle()

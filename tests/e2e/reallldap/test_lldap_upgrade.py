@@ -1,4 +1,8 @@
-"""lldap 0.6.3 migrates a database of 0.6.2, and gives every password the date of that moment."""
+"""Tests the operator while lldap is upgraded from 0.6.2 to 0.6.3.
+
+lldap's migration sets each password's modification date to the time of the upgrade. The operator
+must not mistake that date for a password change.
+"""
 
 import base64
 from contextlib import ExitStack
@@ -25,7 +29,7 @@ def generated(bed, name):
 
 
 @pytest.mark.parametrize("newer", [each for each in SERVERS if each.startswith("0.6.3")])
-def test_an_upgrade_changes_no_password_and_calls_none_changed(newer, monkeypatch):
+def test_lldap_upgrade_causes_no_password_reset_and_no_false_changed_state(newer, monkeypatch):
     with ExitStack() as stack:
         server = LldapProcess(newer.replace("0.6.3", "0.6.2"), stack)
         monkeypatch.setattr(RealLldapBed, "url", server.url)

@@ -1,4 +1,4 @@
-"""Each way back in of docs/run/locked-out.md, with the page's own commands and variables."""
+"""Tests the recovery procedures in docs/run/locked-out.md with the page's own commands."""
 
 from base64 import b64decode, b64encode
 from contextlib import ExitStack
@@ -30,7 +30,7 @@ LLDAP_ADMIN = 1
 
 
 class OperatorLoginBed(RealLldapBed):
-    """The operator logs in as `kubernetes`, with the password that its Secret has at the time."""
+    """A test bed whose operator logs in as `kubernetes` with the current password in its Secret."""
 
     def set_up(self, server, shell):
         self.server, self.shell, self.home = server, shell, docsetups.PEOPLE
@@ -96,7 +96,7 @@ def site(tmp_path, monkeypatch):
 
 
 @pytest.mark.parametrize("is_key_lost", [False, True])
-def test_no_admin_is_left(site, is_key_lost):
+def test_operator_account_can_restore_admin_login_after_last_admin_is_disabled(site, is_key_lost):
     site.user("admin", groups=["lldap_admin"], disabled=True)
     site.run(3)
     assert site.ready(USER, "admin")[1] == "Disabled"
@@ -112,14 +112,14 @@ def test_no_admin_is_left(site, is_key_lost):
     assert log_in(site.lldap, "admin", MINE).rights() == "admin"
 
 
-def test_an_empty_lldap_lacks_the_operators_account(site):
+def test_operator_recovers_from_empty_lldap_after_its_account_is_recreated(site):
     site.server.restart(DATABASE_URL=site.server.database_url.replace("users.db", "empty.db"))
     site.check_that_the_message_leads_to_the_page()
     site.create_operators_account(LldapAdmin(site))
     site.check_that_the_operator_works()
 
 
-def test_the_operators_account_is_deleted_and_the_admins_password_forgotten(site):
+def test_deleted_operator_account_can_be_recreated_after_forced_admin_password_reset(site):
     LldapAdmin(site).delete_user("kubernetes")
     site.check_that_the_message_leads_to_the_page()
     last_three = NEW_KEY.partition("\n")[2].replace("kubernetes", "admin")
@@ -128,8 +128,9 @@ def test_the_operators_account_is_deleted_and_the_admins_password_forgotten(site
     site.check_that_the_operator_works()
 
 
-def test_the_operators_account_is_deleted_and_was_the_last_admin(site):
-    browser = LldapAdmin(site)  # Its token keeps the rights.
+def test_rescue_admin_can_recreate_deleted_operator_account_when_no_admin_is_left(site):
+    # This session's token keeps its admin privileges after the account has left lldap_admin.
+    browser = LldapAdmin(site)
     site.user("admin", groups=[])
     site.run(3)
     browser.delete_user("kubernetes")
@@ -141,7 +142,7 @@ def test_the_operators_account_is_deleted_and_was_the_last_admin(site):
     site.check_that_the_operator_works()
 
 
-def test_the_operators_password_changes_and_the_hash_key_stays(site):
+def test_patching_secret_with_new_password_restores_operator_login_and_keeps_hash_key(site):
     site.shell.typed = new = ' 100% "new", long and \\odd ' * 4
     site.set_password(LldapAdmin(site), "kubernetes", new)
     site.server.stop()

@@ -1,4 +1,4 @@
-"""lldap moves to PostgreSQL under a running operator, and runs there as two replicas."""
+"""Tests the operator when lldap migrates to PostgreSQL, and when lldap runs as two replicas."""
 
 import sqlite3
 import subprocess
@@ -39,7 +39,11 @@ def bed_for(server, stack, monkeypatch):
 
 
 def dump(server):
-    """Yield statements like those of lldap's guide, with numbers as group attributes' flags."""
+    """Yield SQL statements that copy the SQLite data to PostgreSQL, as lldap's guide does.
+
+    As in that guide, the boolean columns of `group_attribute_schema` are dumped as numbers, which
+    PostgreSQL rejects.
+    """
     yield f"TRUNCATE {', '.join(TABLES)} CASCADE;"
     path = server.database_url.removeprefix("sqlite://").partition("?")[0]
     with closing(sqlite3.connect(path)) as database:
@@ -60,7 +64,7 @@ def literal(value, table):
 
 
 def migrate(server, stack, folder):
-    target = LldapProcess(SERVER, stack)  # Its start makes the tables.
+    target = LldapProcess(SERVER, stack)  # Starting lldap creates the tables in PostgreSQL.
     target.stop()
     (folder / "dump.sql").write_text("\n".join(dump(server)))
     load = ["psql", "-q1", "-v", "ON_ERROR_STOP=1", "-f", "dump.sql", target.database_url]
@@ -72,7 +76,9 @@ def migrate(server, stack, folder):
     return target.database_url
 
 
-def test_after_a_migration_no_password_looks_changed(stack, monkeypatch, tmp_path):
+def test_password_states_stay_unchanged_after_migration_from_sqlite_to_postgresql(
+    stack, monkeypatch, tmp_path
+):
     server = LldapProcess("0.6.3", stack)
     bed = bed_for(server, stack, monkeypatch)
     bed.secret("pw", FIRST)
@@ -106,7 +112,9 @@ def test_after_a_migration_no_password_looks_changed(stack, monkeypatch, tmp_pat
     assert status(bed, "initial")["passwordState"] == "Changed"
 
 
-def test_with_two_replicas_a_lock_out_and_a_reset_say_that_sessions_remain(stack, monkeypatch):
+def test_lock_out_and_reset_warn_that_sessions_remain_when_lldap_has_two_replicas(
+    stack, monkeypatch
+):
     first = LldapProcess(SERVER, stack)
     second = LldapProcess("0.6.3", stack, DATABASE_URL=first.database_url)
     bed = bed_for(first, stack, monkeypatch)
@@ -130,7 +138,7 @@ def test_with_two_replicas_a_lock_out_and_a_reset_say_that_sessions_remain(stack
     second.restart()
     assert [each.rights() for each in browsers] == ["none", "none"]
 
-    # This is the advice for sessions that no logout reaches.
+    # Changing lldap's JWT secret ends even the sessions that the operator could not log out.
     carol = log_in(replicas[0], "carol", password := password_in(bed, "carol-password"))
     first.restart(JWT_SECRET="another secret for the tokens")
     assert (carol.rights(), bed.login("carol", password)) == ("none", 200)

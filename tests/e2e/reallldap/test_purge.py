@@ -1,4 +1,4 @@
-"""`doctor` and `purge` as processes, for a recycle bin in each real lldap."""
+"""Tests the commands `doctor` and `purge` as processes, on the recycle bin of each real lldap."""
 
 import re
 import subprocess
@@ -16,7 +16,9 @@ from tests.support.manifestfiles import group, stream_of, user
 @on_real_servers
 @pytest.mark.envtest
 @pytest.mark.skipif(not KUBECTL, reason=NO_KUBECTL)
-def test_doctor_lists_the_bin_and_purge_empties_it(real_server, crds, namespace, tmp_path):
+def test_doctor_lists_recycle_bin_entries_and_purge_deletes_them(
+    real_server, crds, namespace, tmp_path
+):
     environ = {
         "LLDAP_URL": real_server,
         "KUBECONFIG": str(crds.write_kubeconfig(crds.admin)),

@@ -1,4 +1,4 @@
-"""The main cases, on real servers where there are some, show what they show on the sandbox."""
+"""Tests that the scenarios in cases.py give the same results on real lldap as on the sandbox."""
 
 import functools
 
@@ -28,7 +28,7 @@ def expected(name, has_dates):
 
 
 def on_http(name, url, *, has_dates=True):
-    """What a case shows there that it does not show on the sandbox."""
+    """Run a scenario on the lldap at `url`, and return the differences from the sandbox's run."""
     with real_bed(url, None) as bed:
         return list(differences(expected(name, has_dates), play(CASES[name], bed)))
 
@@ -40,8 +40,10 @@ def on_mariadb(request):
 
 @on_real_servers
 @pytest.mark.parametrize("name", CASES)
-def test_a_case_shows_the_same_on_a_real_server(real_server, name, on_mariadb, request):
-    # Without the date of a password, the operator claims less about it.
+def test_scenario_gives_equal_results_on_real_lldap_and_sandbox(
+    real_server, name, on_mariadb, request
+):
+    # lldap 0.6.2 reports no modification dates, so hide them in the sandbox's run too.
     has_dates = not request.node.callspec.params["real_server"].startswith("0.6.2")
     found = on_http(name, real_server, has_dates=has_dates)
     refused_there = ["  step 1 group istanbul:\n    sandbox True\n    real    False"]
@@ -49,18 +51,19 @@ def test_a_case_shows_the_same_on_a_real_server(real_server, name, on_mariadb, r
 
 
 @on_real_servers
-def test_large_requests_are_compressed_and_long_tokens_taken(real_server, on_mariadb):
+def test_real_lldap_accepts_compressed_request_and_long_token(real_server, on_mariadb):
     transport = HttpTransport(real_server, clock=SystemClock())
     credentials = Credentials("admin", ADMIN_PASSWORD)
     session = Session(transport, lambda: credentials, clock=SystemClock(), call_seconds=20.0)
     client, large = Client(session), picture(COMPRESSED_ABOVE)
-    if on_mariadb:  # It stores 64 KiB for an attribute.
+    if on_mariadb:  # MariaDB stores at most 64 KiB for an attribute.
         with pytest.raises(Rejected, match="the database cannot store the value"):
             client.create_user("large", "large@example.org", attributes={"avatar": [large]})
     else:
         client.create_user("large", "large@example.org", attributes={"avatar": [large]})
         assert client.user("large").attributes["avatar"] == (large,)
-    for number in range(120):  # each name is in the token
+    # lldap puts the names of a user's groups into the token, so these groups make the token long.
+    for number in range(120):
         group = client.create_group_with_details(f"{number} {'x' * 200}")
         client.add_user_to_group("admin", group.id)
     assert len(session.renew().headers["Authorization"]) > 2**14
@@ -69,13 +72,13 @@ def test_large_requests_are_compressed_and_long_tokens_taken(real_server, on_mar
 
 
 @pytest.mark.parametrize("name", ["conflicts", "attributes_of_lldap"])
-def test_a_case_shows_the_same_behind_http(name):
+def test_scenario_gives_equal_results_on_sandbox_over_http_and_in_process(name):
     lldap = Lldap(FakeClock(), admin_password=ADMIN_PASSWORD)
     with LiveLldap(lldap).door() as url:
         assert on_http(name, url) == []
 
 
-def test_a_difference_is_shown():
+def test_scenario_comparison_reports_difference_when_server_refuses_create_user():
     lldap = Lldap(FakeClock(), admin_password=ADMIN_PASSWORD)
     lldap.hooks.append(refused("createUser", "the words of another release"))
     with LiveLldap(lldap).door() as url:

@@ -1,4 +1,4 @@
-"""No LDAP search finds the members of a group in the recycle bin, on each real lldap."""
+"""Tests on each real lldap that LDAP searches find no members of a group in the recycle bin."""
 
 from contextlib import closing
 
@@ -17,7 +17,7 @@ NUMBER = {"attributes": accounts.attributes(gidnumber=["5000"])}
 
 
 @pytest.mark.parametrize("server", SERVERS or ["none"])
-def test_a_deleted_group_is_found_neither_by_name_nor_by_uuid_nor_by_number(server):
+def test_ldap_search_finds_no_members_of_group_in_recycle_bin(server):
     with running_lldap(server) as (url, port), real_bed(url, None) as bed:
         bed.start(settings={"deletion_delay_seconds": 60, "recycle_bin_seconds": 86_400})
         bed.schema("gidnumber", "Group", "Integer")
@@ -29,7 +29,7 @@ def test_a_deleted_group_is_found_neither_by_name_nor_by_uuid_nor_by_number(serv
         admin.add("guest", status["groupId"])
 
         def found():
-            """Return the members by name, uuid and number, and who has any group at all."""
+            """Return the members found by cn, UUID and gidnumber, and the users with a memberOf."""
             filters = ("(cn=payroll)", f"(entryUUID={status['uuid']})", "(gidnumber=5000)")
             with closing(Ldap(port)) as ldap:
                 assert ldap.bind("admin", ADMIN_PASSWORD)

@@ -1,4 +1,7 @@
-"""After the start page, a slip costs nothing, or one password, whose loss is announced."""
+"""Tests that an admin can undo common mistakes in the installation from docs/start.md.
+
+A mistake may destroy at most one password, and the operator must announce that loss.
+"""
 
 import re
 from contextlib import contextmanager
@@ -26,7 +29,7 @@ PERSON = "accounts/people/users/person5.yaml"
 DAY = 86_400
 FOLDERS = (
     "accounts",
-    "accounts/auth",  # It has nothing but accounts/auth/users.
+    "accounts/auth",  # This folder contains only accounts/auth/users, so that is not listed.
     "accounts/people",
     "accounts/people/attribute-schemas",
     "accounts/people/groups",
@@ -42,7 +45,10 @@ def site(tmp_path):
 
 @contextmanager
 def nothing_is_lost(site):
-    """Compare lldap before a slip and after its revert. The page itself has disabled bob."""
+    """Assert that lldap is unchanged after the block has made and reverted a mistake.
+
+    The user bob is expected to be locked out, because a step of docs/start.md disables him.
+    """
     before = site.accounts(), site.web_ui.identities(), site.profiles()
     yield
     site.wait(PAST_THE_DELAY)
@@ -53,7 +59,7 @@ def nothing_is_lost(site):
 
 
 def delete_and_revert(site, deletion, revert):
-    """Nobody lacks a group or an address even between the slip and its revert."""
+    """Run the deletion and its revert, and assert that no account changes, even in between."""
     site.edit("accounts/people/users/person20.yaml", groups=["wiki"])
     site.type(APPLY)
     with nothing_is_lost(site):
@@ -71,7 +77,7 @@ def delete_and_revert(site, deletion, revert):
 
 
 @pytest.mark.parametrize("folder", FOLDERS)
-def test_a_folder_is_deleted(site, folder):
+def test_deleting_and_reapplying_manifest_folder_leaves_lldap_unchanged(site, folder):
     assert set(site.type("find accounts -type d").split()) == {*FOLDERS, "accounts/auth/users"}
     delete_and_revert(site, [f"kubectl delete -R -f {folder} --wait=false"], APPLY)
 
@@ -89,7 +95,7 @@ def choose_password_again(site):
     site.set_password("person5", own_password("person5"))
 
 
-def test_one_persons_file_is_deleted(site):
+def test_reapplying_deleted_user_restores_account_but_not_password_after_deletion_delay(site):
     with nothing_is_lost(site):
         delete_person(site, 60)
         site.type(APPLY)
@@ -99,12 +105,12 @@ def test_one_persons_file_is_deleted(site):
         choose_password_again(site)
 
 
-def test_one_groups_file_is_deleted(site):
+def test_deleting_and_reapplying_group_manifest_keeps_all_members(site):
     deletion = "kubectl delete -f accounts/people/groups/family.yaml --wait=false"
     delete_and_revert(site, [deletion], APPLY)
 
 
-def test_a_file_is_lost_for_good(site):
+def test_adopt_recovers_deleted_user_when_manifest_file_is_lost(site):
     def adopt_again():
         site.type(f"rm {PERSON}")
         return site.type("kubectl lldap adopt person5 --output accounts")
@@ -122,8 +128,8 @@ def test_a_file_is_lost_for_good(site):
         choose_password_again(site)
 
 
-def test_a_hold_lasts_eight_days(site):
-    """No file says that bob is disabled, so only his account in lldap keeps him out."""
+def test_mass_deletion_of_users_is_still_held_and_reversible_after_eight_days(site):
+    """bob must stay locked out even though the reapplied manifest lacks `disabled: true`."""
     site.type("sed -i.old '/disabled: true/d' accounts/people/users/bob.yaml")
     with nothing_is_lost(site):
         site.type("kubectl delete -R -f accounts/people/users --wait=false")
@@ -133,7 +139,7 @@ def test_a_hold_lasts_eight_days(site):
         site.type(APPLY)
 
 
-def test_a_commit_gives_the_people_a_wrong_namespace(site):
+def test_moving_users_to_wrong_namespace_and_back_leaves_accounts_unchanged(site):
     commit = (
         "cp -R accounts/people/users wrong",
         "sed -i.old 's/namespace: people/namespace: apps/' wrong/*.yaml",
@@ -143,15 +149,15 @@ def test_a_commit_gives_the_people_a_wrong_namespace(site):
     delete_and_revert(site, commit, f"{APPLY} && kubectl delete -f wrong --wait=false")
 
 
-def test_the_namespace_people_is_deleted(site):
+def test_deleting_and_recreating_namespace_of_users_leaves_accounts_unchanged(site):
     delete_and_revert(site, ["kubectl delete namespace people --wait=false"], line_of_page("&&"))
 
 
-def test_the_operators_namespace_is_deleted_with_the_only_copy_of_the_hash_key(site):
+def test_accounts_survive_reinstall_after_operator_namespace_and_hash_key_are_deleted(site):
     with nothing_is_lost(site):
         key = site.stored(HOME, HOME, "hash-key")
         site.type(f"kubectl delete namespace {HOME} --wait=false", operator=False)
-        site.wait()  # The Pod outlives the start of the deletion.
+        site.wait()  # The operator's Pod keeps running briefly while the namespace terminates.
         site.clock.advance(PAST_THE_DELAY)
         assert site.authelia_finds("alice")
         site.type(line_of_page(f"create namespace {HOME}"), operator=False)
@@ -160,8 +166,12 @@ def test_the_operators_namespace_is_deleted_with_the_only_copy_of_the_hash_key(s
     site.type(DOCTOR)
 
 
-def test_the_last_admin_is_disabled_as_authelias_former_account(site):
-    """`disabled` is never held, so the page, plan, a Warning and doctor have to speak."""
+def test_plan_event_and_doctor_warn_when_last_admin_is_disabled(site):
+    """The guard against mass deletion does not cover `disabled`, so only warnings can help.
+
+    This mistake is likely if Authelia used to bind as `admin`, because docs/start.md says to
+    disable Authelia's former account.
+    """
     assert "former account, unless it is lldap's `admin`" in START.read_text()
     site.web_ui = LldapAdmin(site, OPERATOR, site.stored(HOME, HOME))
     for user in ("alice", "person3"):
@@ -182,7 +192,7 @@ def test_the_last_admin_is_disabled_as_authelias_former_account(site):
     site.type(DOCTOR)
 
 
-def test_authelias_file_is_copied_for_a_second_application(site):
+def test_copying_authelia_manifest_for_second_application_keeps_authelia_working(site):
     with nothing_is_lost(site):
         rename = "s/authelia/nextcloud/; s/\\bauth\\b/apps/"
         site.type(f"sed '{rename}' accounts/auth/users/svc-authelia.yaml > accounts/copy.yaml")
@@ -195,7 +205,7 @@ def test_authelias_file_is_copied_for_a_second_application(site):
         site.web_ui.delete_user("svc-nextcloud")
 
 
-def test_helm_is_upgraded_without_the_setup(site):
+def test_helm_upgrade_without_setup_value_leaves_accounts_unchanged(site):
     with nothing_is_lost(site):
         before = site.accounts()
         site.upgrade(VALUES.replace("setup: one-admin\n", ""))

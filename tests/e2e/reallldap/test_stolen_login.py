@@ -1,7 +1,7 @@
-"""The steps of "Somebody else has used an account" end another person's access to a real lldap.
+"""Tests on a real lldap that the manual's steps for a stolen password end the intruder's access.
 
-The steps and their order are read from the page. Between any two steps, a second client uses every
-token and password that it has to get new ones.
+The steps are read from "Somebody else has used an account" in docs/guides/joining-and-leaving.md.
+After each step, if lldap is running, a second client uses all its tokens and passwords to get more.
 """
 
 import json
@@ -37,7 +37,7 @@ def steps_of_page():
 
 
 class SecondClient:
-    """Has logged in as carol with her password, and keeps every token that it gets."""
+    """A client that has logged in with carol's stolen password, and keeps every token it gets."""
 
     def __init__(self, bed, server):
         self._bed, self._server = bed, server
@@ -46,7 +46,10 @@ class SecondClient:
         assert Session(bed.lldap, self._tokens[0]).rights() == "admin"
 
     def use_access(self):
-        """Try every way in, and then set the address and the password. Return what has worked."""
+        """Try each way to access carol's account, and return the names of the ways that worked.
+
+        If the newest token is valid, also change carol's email address and password.
+        """
         attempts = {
             "token": [Session(self._bed.lldap, each).rights() != "none" for each in self._tokens],
             "refresh token": [
@@ -102,7 +105,7 @@ class SecondClient:
 
 
 class StolenLoginBed(RealLldapBed):
-    """carol is an admin, and has a file in the folder `accounts` of the current directory."""
+    """A test bed in which carol is an lldap admin and has a manifest in the folder `./accounts`."""
 
     def __init__(self, server):
         self.url = server.url
@@ -133,7 +136,7 @@ class StolenLoginBed(RealLldapBed):
 
 
 @pytest.mark.parametrize("name", SERVERS)
-def test_printed_steps_leave_a_second_client_no_access_to_an_admins_account(name, tmp_path):
+def test_documented_steps_end_all_access_gained_with_stolen_admin_password(name, tmp_path):
     with ExitStack() as stack:
         stack.enter_context(chdir(tmp_path))
         server = LldapProcess(name, stack, SMTP_OPTIONS__ENABLE_PASSWORD_RESET="true")

@@ -1,4 +1,7 @@
-"""What happens to one admin in the three months after the start page, one event after the other."""
+"""Simulates three months of everyday tasks and incidents in the installation from docs/start.md.
+
+The functions in `EVENTS` run in order on one installation, six simulated days apart.
+"""
 
 import re
 
@@ -72,7 +75,7 @@ def a_group_is_renamed_in_the_web_ui(site):
 
 
 def the_admin_asks_what_changed_last_week(site):
-    site.upgrade(VALUES)  # The log and the events are gone.
+    site.upgrade(VALUES)  # Restart the operator, so that doctor can rely only on the status.
     said = site.type("kubectl lldap doctor")
     assert "people/media: displayName was changed in lldap" in said
     assert "person3" not in said, "that was twelve days ago"
@@ -184,7 +187,7 @@ EVENTS = (
 )
 
 
-def test_three_months(tmp_path):
+def test_accounts_do_not_drift_between_everyday_admin_tasks_over_three_months(tmp_path):
     with after_the_start_page(tmp_path) as site:
         for event in EVENTS:
             event(site)

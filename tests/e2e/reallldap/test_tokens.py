@@ -1,4 +1,4 @@
-"""What a logout does to a user's tokens: the same on the sandbox's lldap and on real ones."""
+"""Tests that logouts and password changes work alike on the sandbox's lldap and real servers."""
 
 import json
 import os
@@ -22,7 +22,7 @@ PASSWORD = "grüne Wiese 42"
 
 
 class Server:
-    """An lldap that can be restarted, and the operator's clients of it."""
+    """A real or sandbox lldap that can be restarted, and the operator's API clients for it."""
 
     def __init__(self, name, stack):
         self.version, _, self.database = name.partition("+")
@@ -41,7 +41,7 @@ class Server:
         self.client, self.passwords = Client(session), Passwords(session, own, clients)
 
     def new_admin(self, name):
-        """Token and refresh token of its login."""
+        """Create an admin account, log in to it, and return the token and the refresh token."""
         self.client.create_user(name, f"{name}@example.org")
         self.client.add_user_to_group(name, 1)
         self.passwords.set_password(name, PASSWORD.encode())
@@ -62,7 +62,7 @@ def server(request):
         yield Server(request.param, stack)
 
 
-def test_a_logout_ends_all_tokens_but_a_refresh_token_can_still_set_a_password(server):
+def test_logout_revokes_access_tokens_but_refresh_token_can_still_set_password(server):
     token, refresh_token = server.new_admin("bob")
     tokens = [token, server.refresh(refresh_token)]
     server.client.remove_user_from_group("bob", 1)
@@ -77,7 +77,7 @@ def test_a_logout_ends_all_tokens_but_a_refresh_token_can_still_set_a_password(s
     assert server.rights(bob.token) == "own"
     speaks = Version.V4_0 if server.version == "opaque4" else Version.V0_7
     if server.database == "mariadb":
-        time.sleep(1)  # MariaDB tells changes apart by whole seconds.
+        time.sleep(1)  # MariaDB stores the date of a password change in whole seconds.
     assert bob.register("bob", "back again", speaks, server.stretch) == (200, 200)
     assert simple_login(server.lldap, "bob", "back again").status == 200
 
@@ -90,7 +90,7 @@ def test_a_logout_ends_all_tokens_but_a_refresh_token_can_still_set_a_password(s
     assert (date == before["bob"].password_modified_date) == (server.version == "0.6.2")
 
 
-def test_a_new_password_is_seen_without_the_photo_except_on_postgresql(server):
+def test_account_states_detects_new_password_without_reading_photo_except_on_postgresql(server):
     client = server.client
     client.create_user("bob", "bob@example.org")
     client.update_user("bob", insert={"avatar": [picture(20_000)]})
@@ -104,7 +104,7 @@ def test_a_new_password_is_seen_without_the_photo_except_on_postgresql(server):
     assert client.needs_photo_for_state(now) == (server.database == "postgresql")
 
 
-def test_a_restart_forgets_the_logout_of_a_user_that_was_deleted(server):
+def test_revoked_token_of_deleted_user_works_again_after_lldap_restart(server):
     kept = "jörg; 100%+ "
     logins = [server.new_admin(name) for name in (kept, "logged-out", "only-deleted")]
     for name in (kept, "logged-out"):
