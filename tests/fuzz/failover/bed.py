@@ -1,4 +1,4 @@
-"""Two replicas as processes, over real HTTP, with servers that note who wrote and when."""
+"""Runs two replicas as processes, against HTTP servers that record each write and its time."""
 
 import random
 import threading
@@ -21,14 +21,16 @@ from tests.support.sandboxed import Sandbox
 LEASE, RENEW, RETRY, CALL = 3.0, 2.0, 0.5, 1.0
 NAMES = ("a", "b")
 PEOPLE = 8
-EVERY = 0.1  # seconds between two changes of an object
-SLOWEST = 0.6  # seconds that a change takes in lldap, of the CALL that it may take
+# The seconds between two edits of the background load.
+EVERY = 0.1
+# The longest delay, in seconds, that is added to an update in lldap. It is below the timeout CALL.
+SLOWEST = 0.6
 MUTATIONS = ("create", "update", "delete", "add", "remove")
 FAKETIME = faketime()
 
 
 class NotedApi(ApiServer):
-    """Notes each write of a replica, and who holds the Lease. Any thread."""
+    """An API server that records the replicas' writes and the Lease's holders, from any thread."""
 
     def __init__(self, authenticator):
         super().__init__(SystemClock(), random.Random(1), authenticator=authenticator)
@@ -48,9 +50,10 @@ class NotedApi(ApiServer):
 
 
 class FailoverBed:
-    """Lasts as long as its context. `proxies` are the replicas' ways to the API server.
+    """A context manager that provides the servers, two replicas and a steady load of edits.
 
-    With `steppable`, wall clocks of the replicas can be set, where libfaketime is at hand.
+    Each replica reaches the API server through its own proxy in `proxies`. With `steppable`, the
+    replicas' wall clocks can be changed, provided that libfaketime is installed.
     """
 
     def __init__(self, folder, rng, *, steppable):
@@ -123,10 +126,10 @@ class FailoverBed:
             "DONT_FAKE_MONOTONIC": "1",
         }
 
-    # --- what goes on all the time ---------------------------------------------------------
+    # --- background load -----------------------------------------------------------------------
 
     def _slowly(self, call, forward):
-        """Every other change takes its time: reconciles are always in flight."""
+        """Delay about half of lldap's updates, so that faults tend to interrupt a reconcile."""
         if call.operation.startswith("update") and self.rng.random() < 0.5:
             time.sleep(self.rng.uniform(0.0, SLOWEST))
         return forward(call)
@@ -137,7 +140,7 @@ class FailoverBed:
             number += 1
             self.sandbox.user(f"person-{number % PEOPLE}", lastName=str(number))
 
-    # --- what was seen ---------------------------------------------------------------------
+    # --- recorded writes and Lease holders -----------------------------------------------------
 
     @property
     def holders(self):
@@ -145,13 +148,13 @@ class FailoverBed:
 
     @property
     def holder(self):
-        """Who holds the Lease now."""
+        """The name of the replica that holds the Lease now, or "" if the Lease is free."""
         holders = self.noted.holders
         return holders[-1].replica if holders else ""
 
     @property
     def writes(self):
-        """To both servers, in order."""
+        """The replicas' writes to lldap and to the API server, ordered by time."""
         mutations = [
             Write(seen.at, seen.caller, seen.operation)
             for seen in list(self.lldap.seen)
@@ -160,13 +163,13 @@ class FailoverBed:
         return sorted([*mutations, *self.noted.writes])
 
     def step_clock(self, name, seconds):
-        """Set a replica's wall clock back or forth."""
+        """Set a replica's wall clock to the real time plus `seconds`, which may be negative."""
         (self._folder / name / "clock").write_text(f"{seconds:+d}\n")
 
 
 @contextmanager
 def failover_bed(folder, rng, *, steppable=False):
-    """A bed with one leader that has written, and one replica that waits."""
+    """Yield a `FailoverBed` with both replicas started, without waiting for a leader."""
     with FailoverBed(folder, rng, steppable=steppable) as bed:
         for replica in bed.replicas.values():
             replica.start()

@@ -1,4 +1,4 @@
-"""One failover after the other, and what is to hold in each."""
+"""Forces one failover after another, and checks the timing and the writes of each."""
 
 import signal
 import subprocess
@@ -11,7 +11,7 @@ from tests.fuzz.failover.history import violations
 from tests.support.envtest import START_SECONDS, wait_until
 from tests.support.proxy import Way
 
-# Beside what the election itself may take: the requests, and a machine with two cores.
+# The extra seconds that a takeover may take, to allow for HTTP requests and a slow machine.
 REQUESTS = 0.5
 SECONDS = 30.0
 MOST_DISTURBED = 20
@@ -19,13 +19,16 @@ MOST_DISTURBED = 20
 
 @dataclass(frozen=True)
 class Outcome:
-    """One failover. `taken` is after how many seconds the other replica had the Lease."""
+    """The timing of one failover, in seconds since the fault.
+
+    `taken` is when the other replica acquired the Lease, and `within` is the limit for that.
+    """
 
     fault: str
     taken: float
     within: float
     worked: float
-    """After how many seconds it wrote."""
+    """The seconds from the fault to the new leader's first write."""
 
     def __str__(self):
         return (
@@ -35,14 +38,18 @@ class Outcome:
 
 
 class Drill:
-    """`disturbed` has the beginning and the end of each round that had to be repeated."""
+    """Runs failovers on a `FailoverBed`.
+
+    A failover is repeated if a stall of the machine disturbed it. `disturbed` lists the start and
+    end time of each such attempt.
+    """
 
     def __init__(self, bed):
         self._bed = bed
         self.disturbed = []
 
     def run(self, fault):
-        """Strike the leader; AssertionError if something does not hold."""
+        """Apply the fault to the leader, check the failover, and return its `Outcome`."""
         while True:
             began = time.monotonic()
             try:
@@ -73,7 +80,7 @@ class Drill:
         return outcome
 
     def _ready(self):
-        """Until there is a leader that has written, and another replica that waits."""
+        """Wait until both replicas are ready and the leader has written. Return its name."""
         bed = self._bed
 
         def have_started():
@@ -85,10 +92,10 @@ class Drill:
         return bed.holder
 
     def _works(self, holder, after):
-        """Whether the replica took or renewed the Lease after that time, and has written since.
+        """Return whether the replica took or renewed the Lease after `after`, and then wrote.
 
-        The Lease names a process for a while that has ended, and that process's last renewal may
-        arrive when its replica has started again.
+        Being named in the Lease is not enough, because the Lease names a dead process until it
+        expires. The dead process's last renewal may even arrive after the replica has restarted.
         """
         if holder not in NAMES:
             return False
@@ -96,7 +103,7 @@ class Drill:
         return since > after and self._has_written(holder, since)
 
     def _until(self, condition, what, *alive, seconds=SECONDS):
-        """Wait for a condition, in which these replicas are to stay alive."""
+        """Wait for `condition`, and raise DisturbedError if a replica in `alive` exits first."""
 
         def decided():
             if not all(self._bed.replicas[name].running for name in alive):
@@ -109,12 +116,13 @@ class Drill:
             raise AssertionError(f"{error}\n{self._last_words()}") from None
 
     def _last_words(self):
-        """What the replicas logged last, and what each of their threads does."""
+        """Abort the running replicas, and return the end of each log with its stack traces."""
         words = []
         for name, replica in self._bed.replicas.items():
             if replica.running:
                 replica.send_signal(signal.SIGCONT)
-                replica.send_signal(signal.SIGABRT)  # faulthandler writes what every thread does
+                # On SIGABRT, faulthandler prints the stack of every thread.
+                replica.send_signal(signal.SIGABRT)
                 replica.wait(SECONDS)
             words.append(f"--- {name}:\n{replica.text()[-20_000:]}")
         return "\n".join(words)
@@ -123,7 +131,7 @@ class Drill:
         return any(w.replica == replica and w.at >= since for w in reversed(self._bed.writes))
 
     def _comes_back(self, leader, fault):
-        """The old process ends by itself; a kubelet starts a new one."""
+        """Wait for the old leader to exit, check its exit code, and restart the replica."""
         replica = self._bed.replicas[leader]
         try:
             code = replica.wait(SECONDS)
@@ -134,7 +142,7 @@ class Drill:
         replica.start()
 
     def _put_right(self):
-        """All faults end, and what lost its Lease is started anew."""
+        """End all faults, and restart the replicas that have exited."""
         for name, replica in self._bed.replicas.items():
             self._bed.proxies[name].turn(Way.OPEN)
             if replica.running:

@@ -1,4 +1,4 @@
-"""What makes a leader lose its Lease, or give it back, and what puts things right again."""
+"""The faults that make a leader lose or release its Lease, and the functions that end them."""
 
 import signal
 import time
@@ -12,23 +12,25 @@ from tests.support.proxy import Way
 
 LEASES = "/apis/coordination.k8s.io/"
 WORST_PAUSE = 2.2 * RETRY
-STEP = 3600  # seconds that a wall clock jumps
+# The seconds by which a wall clock jumps.
+STEP = 3600
 
 
 class DisturbedError(Exception):
-    """A replica lost the Lease that nobody had struck: this machine stood still for too long.
+    """The machine stalled for so long that a replica lost the Lease without an injected fault.
 
-    With a lease of 3 s that may happen on a busy one. Such a round is not counted and made again;
-    what it did counts all the same when writes are compared with terms.
+    This can happen on a busy machine, because the Lease lasts only 3 seconds. The failover is then
+    repeated. Writes from the disturbed attempt are still checked against the Lease's holders.
     """
 
 
 @dataclass(frozen=True)
 class Fault:
-    """`strike` a leader, and the time from which the other one's way to the Lease counts.
+    """One way to make the leader lose or release its Lease.
 
-    `within`: seconds from then until the other one has it. `end`: what lets the old process end,
-    whose exit code is to be `exit_code`.
+    `strike` applies the fault, and returns the time from which the takeover is measured. The other
+    replica must hold the Lease `within` seconds later. `end` lifts the fault, so that the old
+    leader can exit with `exit_code`.
     """
 
     name: str
@@ -49,7 +51,8 @@ def _stop(bed, leader):
 
 
 def _continue(bed, leader):
-    time.sleep(bed.rng.uniform(0.0, LEASE))  # longer than the lease, all in all
+    # The Lease has already expired. Keep the old leader frozen for a random time beyond that.
+    time.sleep(bed.rng.uniform(0.0, LEASE))
     bed.replicas[leader].send_signal(signal.SIGCONT)
 
 
@@ -69,7 +72,7 @@ def _open(bed, leader):
 
 
 def _step_clocks_and_kill(bed, leader):
-    """Wall clocks that jump change nothing: the leader leads on, and nobody takes its place."""
+    """Make both wall clocks jump, assert that the leader keeps the Lease, and then kill it."""
     for name in bed.replicas:
         bed.step_clock(name, bed.rng.choice((-STEP, STEP)))
     time.sleep(bed.rng.uniform(LEASE, LEASE + 1.0))
@@ -84,7 +87,8 @@ def _end_cleanly(bed, leader):
     bed.replicas[leader].send_signal(signal.SIGTERM)
     replica = bed.replicas[leader]
     wait_until(lambda: bool(_releases(bed, asked)) or not replica.running, "an end")
-    if not _releases(bed, asked):  # its calls took longer than its grace
+    # The leader exited without releasing the Lease, because its calls outlasted the grace period.
+    if not _releases(bed, asked):
         raise DisturbedError
     return _releases(bed, asked)[0]
 
@@ -94,7 +98,7 @@ def _releases(bed, since):
 
 
 def _nothing(_bed, _leader):
-    """The process has ended already."""
+    """Do nothing, because the old leader exits without further help."""
 
 
 AFTER_LEASE = LEASE + WORST_PAUSE
@@ -107,5 +111,5 @@ FAULTS = [
     Fault("clean stop", _end_cleanly, WORST_PAUSE, _nothing, 0),
 ]
 CLOCK_STEPS = Fault("clock steps", _step_clocks_and_kill, AFTER_LEASE, _nothing, KILLED)
-"""Only on a bed whose clocks are steppable."""
+"""A fault that needs a bed created with `steppable=True`."""
 NO_FAKETIME = "needs libfaketime (make tools)"

@@ -1,4 +1,4 @@
-"""What the servers saw: who held the Lease since when, and who wrote when."""
+"""Compares the recorded writes with the terms, the periods in which a replica held the Lease."""
 
 from bisect import bisect_right
 from itertools import pairwise
@@ -6,14 +6,14 @@ from typing import NamedTuple
 
 
 class Holder(NamedTuple):
-    """A write of the Lease that the API server took; nobody holds it with "" from then on."""
+    """An accepted write of the Lease. An empty `replica` means that the Lease was released."""
 
     at: float
     replica: str
 
 
 class Write(NamedTuple):
-    """A request that changes something, when its first byte was there."""
+    """A replica's write request, with the time at which it began to arrive at the server."""
 
     at: float
     replica: str
@@ -21,7 +21,7 @@ class Write(NamedTuple):
 
 
 def terms(holders):
-    """The changes of holder among all writes of the Lease, in order."""
+    """Return the writes of the Lease that changed its holder, ordered by time."""
     found = []
     for each in sorted(holders):
         if not found or found[-1].replica != each.replica:
@@ -30,7 +30,7 @@ def terms(holders):
 
 
 def violations(holders, writes):
-    """Writes that began while the Lease was another's, or nobody's."""
+    """Return a message for each write that began while its sender did not hold the Lease."""
     changes = terms(holders)
     moments = [each.at for each in changes]
     found = []
@@ -45,9 +45,10 @@ def violations(holders, writes):
 
 
 def idle_leaders(holders, writes, disturbed=()):
-    """The holders of terms that have ended and in which they wrote nothing.
+    """Return the replicas that held the Lease for a completed term without writing anything.
 
-    `disturbed` are pairs of times. A term that overlaps one may have been cut short.
+    `disturbed` lists the (start, end) times of failovers that had to be repeated. A term that
+    overlaps such a period is ignored, because it may have been cut short.
     """
     changes = terms(holders)
     idle = []

@@ -1,4 +1,7 @@
-"""Failovers, five or as many as `make failover` asks for, and the history that judges them."""
+"""Tests failovers between two replicas, and the checks in history.py that judge them.
+
+Each fault in `FAULTS` runs once by default. `make failover` runs many more failovers.
+"""
 
 import os
 import random
@@ -17,7 +20,7 @@ COUNT = int(os.environ.get("FAILOVERS", len(FAULTS)))
 
 @pytest.mark.slow
 @pytest.mark.timeout(180 * COUNT)
-def test_after_a_failover_no_write_begins_in_anothers_term(tmp_path):
+def test_replicas_write_only_while_holding_lease_during_failovers(tmp_path):
     with failover_bed(tmp_path, random.Random(SEED)) as bed:
         drill = Drill(bed)
         for number, fault in enumerate(islice(cycle(FAULTS), COUNT), 1):
@@ -32,7 +35,7 @@ def test_after_a_failover_no_write_begins_in_anothers_term(tmp_path):
 
 
 @pytest.mark.slow
-def test_wall_clocks_that_jump_move_no_lease(tmp_path):
+def test_leader_keeps_lease_when_wall_clocks_jump(tmp_path):
     if FAKETIME is None:
         pytest.skip(NO_FAKETIME)
     with failover_bed(tmp_path, random.Random(SEED), steppable=True) as bed:
@@ -53,7 +56,7 @@ HOLDERS = [Holder(1.0, "a"), Holder(2.0, "a"), Holder(5.0, "b"), Holder(7.0, "")
         (8.5, "b", "b w, 0.500 s into the term of a"),
     ],
 )
-def test_a_write_in_anothers_term_is_one(at, replica, says):
+def test_violations_reports_write_by_replica_that_does_not_hold_lease(at, replica, says):
     own = [Write(at, who, "w") for at, who in ((1.0, "a"), (4.9, "a"), (5.0, "b"), (99.0, "a"))]
     assert violations(HOLDERS, [*own, Write(at, replica, "w")]) == [says]
 
@@ -61,5 +64,7 @@ def test_a_write_in_anothers_term_is_one(at, replica, says):
 @pytest.mark.parametrize(
     ("disturbed", "idle"), [([], ["b"]), ([(1.0, 4.0), (7.5, 9.0)], ["b"]), ([(4.0, 6.0)], [])]
 )
-def test_only_a_round_that_was_repeated_in_its_term_excuses_an_idle_leader(disturbed, idle):
+def test_idle_leaders_reports_leader_without_writes_unless_term_overlaps_retried_failover(
+    disturbed, idle
+):
     assert idle_leaders(HOLDERS, [Write(2.0, "a", "w")], disturbed) == idle

@@ -1,4 +1,4 @@
-"""Random edits of objects of all four kinds, good and bad ones, and what comes of them in lldap."""
+"""Hypothesis strategies for valid and invalid edits of objects, and helpers to apply them."""
 
 import os
 from dataclasses import dataclass
@@ -20,23 +20,29 @@ from tests.support.bed import Bed
 from tests.support.directory import Directory
 from tests.support.samples import ALL_CASES
 
-MANY = int(os.environ.get("SEQUENCES", "0"))  # of `make sequences`
+# The number of examples that `make sequences` requests, or 0 in an ordinary test run.
+MANY = int(os.environ.get("SEQUENCES", "0"))
 no_timeout_if_many = pytest.mark.timeout(0 if MANY else None)
 
 
 def examples(count):
-    """So many, the same each time; or as many as are asked for, and others each time."""
+    """Return the Hypothesis settings for a test with `count` fixed examples.
+
+    Without `ALL_CASES`, only a quarter of them run. If SEQUENCES is set, that many examples run
+    instead, and they differ from run to run.
+    """
     return settings(
         max_examples=MANY or (count if ALL_CASES else count // 4),
         derandomize=not MANY,
         stateful_step_count=25,
         deadline=None,
         suppress_health_check=list(HealthCheck),
-        phases=[phase for phase in Phase if phase is not Phase.explain],  # it traces each line
+        # Skip the explain phase, which is slow because it traces every line.
+        phases=[phase for phase in Phase if phase is not Phase.explain],
     )
 
 
-# --- what a spec may say -----------------------------------------------------------------------
+# --- strategies for specs and edits ------------------------------------------------------------
 
 TEXTS = st.text(st.characters(codec="utf-8", exclude_characters="\x00"), max_size=8)
 NAMES = st.none() | TEXTS | st.sampled_from(["", "Al", "al", "ß", "\u017fs", "I\u0307"])
@@ -50,7 +56,7 @@ MOMENTS = st.sampled_from(
     ]
 )
 POLICIES = st.sampled_from(({}, {"deletionPolicy": "Delete"}, {"deletionPolicy": "Retain"}))
-# Attributes that users and groups have, by name: the type, and one value or a list of them.
+# The custom attributes of users and groups. Each name maps to the type and a strategy for values.
 ATTRIBUTES = {
     "text": ("String", st.tuples(TEXTS)),
     "number": ("Integer", st.tuples(INTEGERS)),
@@ -82,7 +88,7 @@ OBJECTS = {
     "LldapAttributeSchema": ("badge",),
 }
 REPLACED = ("LldapMembership", "LldapAttributeSchema")
-"""Kinds whose specs cannot be edited: it takes a deletion and a new object."""
+"""The kinds that an edit replaces with a new object, because their specs have immutable fields."""
 
 
 @st.composite
@@ -100,7 +106,10 @@ def attributes(draw):
 
 @st.composite
 def users(draw, name, *, bad=False):
-    """Any user of that name; a bad one may want another's address or has a wrong value."""
+    """Draw an LldapUser spec.
+
+    With `bad`, the spec has an invalid attribute, and may use another user's e-mail address.
+    """
     spec = {
         "username": name,
         "email": draw(st.sampled_from(EVERY_EMAIL if bad else EMAILS[name])),
@@ -115,7 +124,10 @@ def users(draw, name, *, bad=False):
 
 @st.composite
 def groups(draw, name, *, bad=False):
-    """Any group of that object; a bad one may want another's name or has a wrong value."""
+    """Draw an LldapGroup spec.
+
+    With `bad`, the spec has an invalid attribute, and may use another group's name.
+    """
     names = [*EVERY_NAME, "LLDAP_Admin"] if bad else DISPLAY_NAMES[name]
     return {
         "displayName": draw(st.sampled_from(names)),
@@ -133,7 +145,7 @@ def memberships(draw, group_names):
 
 @st.composite
 def schemas(draw):
-    """An attribute that no user or group names."""
+    """Draw an LldapAttributeSchema spec for an attribute that no user or group sets."""
     flags = draw(st.sets(st.sampled_from(("isList", "isVisible", "isEditable"))))
     return {
         "attributeName": draw(st.sampled_from(["badge", "Badge"])),
@@ -146,7 +158,7 @@ def schemas(draw):
 
 @dataclass(frozen=True)
 class Edit:
-    """What a person does to one object; no spec: delete it."""
+    """A change to one object: apply `spec`, or delete the object if `spec` is None."""
 
     kind: str
     name: str
@@ -155,7 +167,7 @@ class Edit:
 
 @st.composite
 def edits(draw):
-    """Any edit of any object; half of those of users and groups are bad ones."""
+    """Draw an edit of any object. About half of the specs for users and groups are invalid."""
     kind = draw(st.sampled_from(tuple(OBJECTS)))
     name = draw(st.sampled_from(OBJECTS[kind]))
     spec = {
@@ -169,7 +181,7 @@ def edits(draw):
 
 @st.composite
 def ends(draw):
-    """The last word about every object: something that can be brought about, or nothing."""
+    """Draw a final edit for every object, which is either a valid spec or a deletion."""
     found = [Edit("LldapUser", name, draw(users(name))) for name in OBJECTS["LldapUser"]]
     found += [Edit("LldapGroup", name, draw(groups(name))) for name in OBJECTS["LldapGroup"]]
     named = [edit.spec["displayName"] for edit in found if edit.kind == "LldapGroup"]
@@ -179,11 +191,11 @@ def ends(draw):
     return found
 
 
-# --- what becomes of it ------------------------------------------------------------------------
+# --- applying edits and reading the result -----------------------------------------------------
 
 
 def new_bed():
-    """A bed whose lldap has the attributes."""
+    """Return a test bed whose lldap has all `ATTRIBUTES`, for both users and groups."""
     bed = Bed()
     for target in ("User", "Group"):
         for name, (kind, _) in ATTRIBUTES.items():
@@ -193,7 +205,7 @@ def new_bed():
 
 
 def apply(bed, edit):
-    """As a person does it, with kubectl."""
+    """Apply an edit as a person would with kubectl, deleting the old object first if necessary."""
     if bed.exists(edit.kind, edit.name):
         there = bed.get(edit.kind, edit.name)
         changed = edit.kind in REPLACED and there["spec"].items() != (edit.spec or {}).items()
@@ -210,7 +222,7 @@ def _going(bed, edit):
 
 
 def standing(bed):
-    """What people see in lldap: no ids, dates and marks."""
+    """Return lldap's contents without ids, dates, owner attributes and password records."""
     directory = Directory(bed)
     state = bed.lldap.snapshot()
     users = {
@@ -224,7 +236,8 @@ def standing(bed):
         for row in state.groups.rows.values()
     }
     shapes = {"user": dict(state.users.stored), "group": dict(state.groups.stored)}
-    for name in OPERATOR_ATTRIBUTES:  # Each is added at its first use, and stays.
+    # Ignore the operator's own attributes, because each is added on first use and never removed.
+    for name in OPERATOR_ATTRIBUTES:
         shapes["user"].pop(name, None)
         shapes["group"].pop(name, None)
     return {"users": users, "groups": groups, "attributes": shapes}
@@ -232,7 +245,8 @@ def standing(bed):
 
 def _seen(values):
     hidden = ("uuid", "kubernetes-owner", PASSWORD_ATTRIBUTE, FORMER_OWNER_ATTRIBUTE, "group_id")
-    if not _granted(values.get(GRANTS_ATTRIBUTE, ())):  # An emptied record keeps its revision.
+    # Hide a record of grants that has no grants left, because it still holds a revision.
+    if not _granted(values.get(GRANTS_ATTRIBUTE, ())):
         hidden += (GRANTS_ATTRIBUTE,)
     return {
         name: _granted(value) if name == GRANTS_ATTRIBUTE else value
@@ -242,7 +256,10 @@ def _seen(values):
 
 
 def _granted(values):
-    """Of two memberships that say the same, either may stand in the record."""
+    """Return the recorded grants in a form that does not identify the granting object.
+
+    If two LldapMemberships name the same user and group, the operator may record either of them.
+    """
     grants = parse_grants(values).values()
     return sorted(
         (each.source, each.given, each.shared, each.namespace, group_key(each.name))

@@ -1,7 +1,8 @@
-"""Any sequence of LldapAttributeSchemas, of what uses them, and of what is done by hand.
+"""A Hypothesis state machine that creates, uses and deletes LldapAttributeSchemas.
 
-An attribute can only be made and deleted, so the sequence is of objects: each write of the operator
-is judged as it is made, and in the end every object is Ready exactly when lldap has what it says.
+lldap can create and delete an attribute, but cannot edit it, so the steps mostly create and delete
+objects. Each write of the operator is checked as it happens. At the end, each object's Ready
+condition must agree with lldap.
 """
 
 from hypothesis import strategies as st
@@ -36,9 +37,11 @@ ROOM = {
     "target": "User",
     "deletionPolicy": "Delete",
 }
-SPECS = st.one_of(st.just(ROOM), _ANY)  # often the same
-AT_ONCE = st.sampled_from((True, True, False))  # whether the operator works before what is next
-# Refused by the API server: a name that lldap or the operator has, or that is none; no enum's word.
+# Draw `ROOM` often, so that several objects compete for the same attribute.
+SPECS = st.one_of(st.just(ROOM), _ANY)
+# Whether the operator gets to reconcile before the next step.
+AT_ONCE = st.sampled_from((True, True, False))
+# Fields that the API server rejects: reserved, malformed or missing names, and invalid values.
 BAD = st.sampled_from(
     (
         {"attributeName": "mail"},
@@ -52,17 +55,19 @@ BAD = st.sampled_from(
         {"deletionPolicy": "Maybe"},
     )
 )
-REFUSED = {422, 500}  # a real server, too, says 500 when a value of the wrong type is applied
+# A real API server also responds with 500 when a value of the wrong type is applied.
+REFUSED = {422, 500}
 READY = "True"
 
 
 class Schemas(RuleBasedStateMachine):
-    """One operator from beginning to end, or several one after the other."""
+    """Random changes to LldapAttributeSchemas and attribute values, with restarts in between."""
 
     def __init__(self):
         super().__init__()
         self.bed = FaultBed()
-        self.held = {}  # the uids of who had which attribute
+        # For each attribute, the uid of the object that owned it at the last check.
+        self.held = {}
         self.bed.directory.make_user("stranger")
         self.bed.schema("room", deletionPolicy="Delete")
         self.bed.schema("size", target="Group", deletionPolicy="Delete")
@@ -85,8 +90,10 @@ class Schemas(RuleBasedStateMachine):
 
     @rule(key=OBJECTS, namespace=NAMESPACES, spec=SPECS, at_once=AT_ONCE)
     def declare(self, key, namespace, spec, at_once):
-        """An object that is there takes no other shape: the API server refuses that."""
-        self.bed.clock.advance(1.0)  # of two of one second nobody knows which is the older
+        """Apply an LldapAttributeSchema. The API server rejects changes to immutable fields."""
+        # Creation timestamps have whole seconds. Advance the clock, so that the older of two
+        # objects can be identified.
+        self.bed.clock.advance(1.0)
         self._apply(key, spec, namespace)
         self._work(at_once)
 
@@ -120,7 +127,10 @@ class Schemas(RuleBasedStateMachine):
     @precondition(lambda self: self._all())
     @rule(data=st.data(), used=st.booleans(), at_once=AT_ONCE)
     def delete(self, data, used, at_once):
-        """Perhaps somebody has just set a value by hand, of which nobody knows."""
+        """Delete an LldapAttributeSchema.
+
+        With `used`, first set a value directly in lldap, which the operator has not seen yet.
+        """
         if used:
             self.set_by_hand("room")
         metadata = self.chosen(data)["metadata"]
@@ -133,7 +143,7 @@ class Schemas(RuleBasedStateMachine):
             self._stays_with_its_holder()
 
     def _stays_with_its_holder(self):
-        """Who has an attribute has it until it is deleted, whoever else declares it."""
+        """Assert that each attribute's owner keeps the attribute until that object is deleted."""
         living = {obj["metadata"]["uid"] for obj in self._all() if not deleting(obj)}
         for key, uids in self._holders().items():
             before = self.held.get(key)
@@ -141,7 +151,7 @@ class Schemas(RuleBasedStateMachine):
         self.held = {key: uids[0] for key, uids in self._holders().items()}
 
     def _holders(self):
-        """By target and name, the uids of the objects that are Ready."""
+        """Return the uids of the Ready objects, keyed by target and attribute name."""
         found = {}
         for obj in self._all():
             spec = obj["spec"]
@@ -160,13 +170,13 @@ class Schemas(RuleBasedStateMachine):
         at_once=AT_ONCE,
     )
     def use(self, kind, names, at_once):
-        """An object names attributes, whether they are there or not."""
+        """Set attributes in an LldapUser or LldapGroup, whether or not they exist in lldap."""
         values = [{"name": name, "value": ["7"]} for name in names]
         make = self.bed.user if kind == "LldapUser" else self.bed.group
         make("alice" if kind == "LldapUser" else "staff", attributes=values)
         self._work(at_once)
 
-    # --- what happens behind everybody's back ----------------------------------------------
+    # --- changes made directly in lldap --------------------------------------------------------
 
     @rule(name=st.sampled_from(("room", "size")))
     def set_by_hand(self, name):
@@ -181,7 +191,7 @@ class Schemas(RuleBasedStateMachine):
             names = list(store.state.users.rows["stranger"].attributes)
             store.update(store.state.users, "stranger", columns={}, remove=names, insert={})
 
-    # --- what must be true in the end ----------------------------------------------------------
+    # --- final checks --------------------------------------------------------------------------
 
     def teardown(self):
         self.bed.run(30)
@@ -195,7 +205,10 @@ class Schemas(RuleBasedStateMachine):
         self.each_attribute_has_one_holder_at_most()
 
     def ready_is_true(self):
-        """Ready exactly when lldap has what the object says, unless another stands for it."""
+        """Assert that an object is Ready exactly when lldap matches its spec.
+
+        An object that reports Conflict or is being deleted need not be Ready.
+        """
         for obj in self._all():
             status, reason = self.state(obj)
             wrong = untruths(self.bed.safety.stores, {**obj, "kind": KIND})

@@ -1,4 +1,4 @@
-"""Whatever happens, access ends up as the manual says; see tests/fuzz/sequences/access."""
+"""Tests that random histories of events leave the access that the model in access/ predicts."""
 
 import os
 import random
@@ -23,7 +23,7 @@ REGRESSIONS = yaml.safe_load((Path(__file__).parent / "access/regressions.yaml")
 
 @pytest.fixture(autouse=True)
 def _no_unexpected_errors(caplog):
-    """The operator survives them, so no other check would tell."""
+    """Fail the test if the operator logged an exception, which no other check would notice."""
     caplog.set_level("ERROR")
     yield
     assert [each.getMessage() for each in caplog.get_records("call") if each.exc_info] == []
@@ -31,7 +31,7 @@ def _no_unexpected_errors(caplog):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("first", NUMBERS[::BATCH])
-def test_random_histories_end_as_the_model_says(first):
+def test_operator_matches_access_model_on_random_event_sequences(first):
     counts, numbers = Counter(), range(first, min(first + BATCH, NUMBERS.stop))
     for number in numbers:
         history = random_history(number, WITHOUT)
@@ -39,14 +39,15 @@ def test_random_histories_end_as_the_model_says(first):
         if wrong:
             pytest.fail(f"history {number}, shrunk:\n{report(history)}", pytrace=False)
         counts += comparison.counts
-    # A model that allows everything, or that gives up, would pass too.
+    # Limit the rounds with several allowed outcomes and the histories that end early. Otherwise a
+    # model that allows everything, or gives up, would pass.
     assert counts["open"] <= max(counts["rounds"] / 20, 3)
     assert counts["ended early"] <= max(len(numbers) / 25, 1)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("number", NUMBERS[::8])
-def test_an_uninstall_at_any_point_of_a_history_ends_and_deletes_nothing(number):
+def test_uninstall_finishes_and_keeps_accounts_groups_and_secrets_after_random_events(number):
     history, rng = random_history(number, WITHOUT), random.Random(number)
     last = [
         ["stop_lldap"],
@@ -60,7 +61,7 @@ def test_an_uninstall_at_any_point_of_a_history_ends_and_deletes_nothing(number)
     )
 
 
-def test_an_uninstall_ends_although_a_retained_membership_outlasts_the_crd_of_its_user():
+def test_uninstall_finishes_when_retained_membership_outlives_user_crd():
     specs = {"red": {}, "ann": {}, "ann-red": {"deletionPolicy": "Retain"}}
     steps = [*(["create", name, spec] for name, spec in specs.items()), ["settle"]]
     assert_uninstall_deletes_nothing(DEFAULTS, steps, [["stop_operator"]])
@@ -80,20 +81,23 @@ def assert_uninstall_deletes_nothing(settings, steps, last_steps):
 
 
 def regression(name):
-    """A history with the key `fails` is known to fail, for that reason."""
+    """Return the pytest parameter for a saved history.
+
+    A history with the key `fails` is an expected failure, and the key's value is the reason.
+    """
     reason = REGRESSIONS[name].get("fails")
     marks = [pytest.mark.xfail(reason=reason, strict=True, raises=AssertionError)] if reason else []
     return pytest.param(name, marks=marks)
 
 
 @pytest.mark.parametrize("name", [regression(name) for name in REGRESSIONS])
-def test_a_history_that_once_failed_ends_as_the_model_says(name):
+def test_operator_matches_access_model_on_saved_regression_sequences(name):
     history = History.of(REGRESSIONS[name])
     wrong, comparison = compare(history)
     assert (wrong, comparison.played) == ([], history.steps)
 
 
-def test_a_history_creates_nothing_in_a_terminating_namespace():
+def test_model_comparison_skips_create_steps_in_terminating_namespace():
     name = "a namespace that waits for a paused built-in group goes when the pause ends"
     history = History.of(REGRESSIONS[name])
     waiting = history.steps[:6]
@@ -103,7 +107,7 @@ def test_a_history_creates_nothing_in_a_terminating_namespace():
 
 
 @pytest.mark.slow
-def test_an_operator_that_never_revokes_is_found_out_in_a_few_steps(monkeypatch):
+def test_fuzzer_reports_short_failing_sequence_when_operator_never_removes_members(monkeypatch):
     monkeypatch.setattr("lldap.Client.remove_user_from_group", lambda *_: None)
     histories = (random_history(number, ["disabled", "expiresAt"]) for number in range(50))
     text = report(next(each for each in histories if compare(each)[0]))
@@ -116,7 +120,7 @@ def test_an_operator_that_never_revokes_is_found_out_in_a_few_steps(monkeypatch)
 
 
 @pytest.mark.parametrize("edit", [{}, {"groups": []}, {"disabled": True}], ids=str)
-def test_a_restored_group_keeps_a_retained_user_after_its_pause_only_if_the_last_spec_asks(edit):
+def test_unpaused_retained_user_is_in_restored_group_only_if_last_spec_grants_membership(edit):
     name = "a paused user that is being deleted with Retain does not rejoin a restored group"
     history = History.of(REGRESSIONS[name])
     comparison, steps = Comparison(history.settings), list(history.steps)

@@ -1,4 +1,4 @@
-"""However objects were edited before, what counts is what they say now."""
+"""Tests that lldap's final state depends only on the current specs, not on earlier edits."""
 
 import pytest
 from hypothesis import given
@@ -17,7 +17,7 @@ from tests.fuzz.sequences.objects import (
 
 pytestmark = no_timeout_if_many
 
-# An edit, the seconds that pass after it, and whether the operator is started anew then.
+# Each move is an edit, the seconds to wait after it, and whether the operator restarts.
 MOVES = st.lists(
     st.tuples(edits(), st.sampled_from((0, 0, 0, 3, 40)), st.sampled_from((False, False, True))),
     max_size=8,
@@ -32,7 +32,7 @@ def bring_about(bed, last):
 
 
 def states(bed, last):
-    """Status and reason of Ready, and what is recorded as set by the object."""
+    """Return the Ready status, the Ready reason and `status.managed` of each remaining object."""
     found = {}
     for edit in last:
         if edit.spec is not None:
@@ -42,7 +42,10 @@ def states(bed, last):
 
 
 def end_as_the_last(before, last):
-    """And then nothing is written any more, also by another operator."""
+    """Assert that the edits `before` and then `last` give the same result as `last` alone.
+
+    Afterwards, even a restarted operator must write nothing more to lldap.
+    """
     edited, fresh = new_bed(), new_bed()
     for edit, seconds, restarts in before:
         apply(edited, edit)
@@ -63,7 +66,10 @@ def end_as_the_last(before, last):
 
 
 def are_undone(good, bad):
-    """By the edit before, and meanwhile the others are well."""
+    """Assert that applying the `good` specs again undoes the edit `bad`.
+
+    While the edit is in effect, the other users and groups must stay Ready.
+    """
     bed = new_bed()
     bring_about(bed, good)
     before, ready = standing(bed), states(bed, good)
@@ -77,12 +83,12 @@ def are_undone(good, bad):
 
 
 @pytest.mark.slow
-def test_any_edits_end_as_if_there_had_been_only_the_last():
+def test_random_edits_give_same_result_as_applying_only_final_specs():
     examples(25)(given(MOVES, ends())(end_as_the_last))()
 
 
 @pytest.mark.slow
-def test_any_edit_is_undone_by_the_one_before():
+def test_reapplying_previous_specs_undoes_any_random_edit():
     examples(25)(given(ends(), edits())(are_undone))()
 
 
@@ -91,8 +97,11 @@ def group(name, display_name, attributes=None):
     return Edit("LldapGroup", name, spec)
 
 
-def test_what_was_created_while_it_was_edited_keeps_nothing_of_the_old_spec():
-    """The status of a pass that was overtaken is not written: what it created has to be known."""
+def test_group_keeps_no_old_attributes_when_spec_is_edited_during_creation():
+    """The operator must remember a group that it created, even if the status was not written.
+
+    A reconcile writes no status if the object was edited in the meantime.
+    """
     wrong, empty = [{"name": "text", "value": ["a", "b"]}], [{"name": "numbers", "value": []}]
     alice = {"username": "alice", "email": "a@example.org", "passwordPolicy": "Ignore"}
     last = [
@@ -106,7 +115,7 @@ def test_what_was_created_while_it_was_edited_keeps_nothing_of_the_old_spec():
     end_as_the_last(before, last)
 
 
-def test_what_is_handed_over_keeps_nothing_that_only_the_former_object_declared():
+def test_group_loses_attributes_of_previous_owner_after_hand_over():
     moment = [{"name": "moment", "value": ["2024-05-01T12:00:00+02:00"]}]
     wrong = [{"name": "number", "value": ["1e3"]}]
     before = [group("two", "Blue", moment), group("one", "Blue", wrong)]

@@ -1,16 +1,18 @@
-"""Random days of one admin, with the shipped settings, Git and lldap's web UI.
+"""Tests random days on which one admin works with Git and lldap's web UI.
 
-There is no model. These properties hold whatever the order of events:
+The operator runs with the shipped settings for one admin. These properties must hold for any order
+of events:
 
-1. After the polls, a resync changes nothing.
+1. Once the operator has polled lldap, a resync changes nothing.
 2. A locked-out account is in no group.
-3. During its delay, an entry of the recycle bin loses nothing.
-4. Applying does what `plan` said, also to Secrets. It does not list used first passwords.
+3. An account or group in the recycle bin loses nothing during its deletion delay.
+4. Applying the files does what `plan` predicted, including the deletion of Secrets. The exception
+   is the Secret of a first password that the person has since changed, which `plan` does not list.
 5. No password of a leaver opens a new person's account.
 6. No edit of a person's own profile is undone or erased.
 7. Neither a rebuilt cluster nor a reverted prune changes who has which access.
 
-`DAYS=500 SEED=1000` plays other days, and more of them.
+Set `DAYS=500 SEED=1000` in the environment to play more days, with other seeds.
 """
 
 import os
@@ -43,12 +45,16 @@ pytestmark = pytest.mark.slow
 PEOPLE, GROUPS = ("ann", "ben", "cem", "dan"), ("staff", "club", "choir")
 FIRST = int(os.environ.get("SEED") or 0)
 DAYS = int(os.environ.get("DAYS") or 20)
-REGRESSIONS = (127, 280, 294, 301, 378)  # A Secret goes that no living object names.
+# Seeds that once failed. In each, a Secret is deleted that no existing object refers to.
+REGRESSIONS = (127, 280, 294, 301, 378)
 STEPS = 20
 
 
 class Day:
-    """`files` is the admin's folder, by the name in lldap."""
+    """A random series of one admin's actions, with checks of the module's properties.
+
+    `files` holds the manifests in the admin's Git repository, keyed by the name in lldap.
+    """
 
     def __init__(self, seed):
         self.random, self.bed = random.Random(seed), one_admin_bed()
@@ -81,13 +87,17 @@ class Day:
         return manifestfiles.user(name, **spec)
 
     def account(self):
-        """A person whom lldap has, or None."""
+        """Return the name of a random person who has an account in lldap, or None."""
         return self.random.choice([each for each in PEOPLE if self.ui.has_user(each)] or [None])
 
     # --- Git -------------------------------------------------------------------------------
 
     def commit(self, files):
-        """Plan, apply and prune. Either wait out the delay and compare, or stay within it."""
+        """Run `plan` on the files, apply them, and prune the objects whose files are gone.
+
+        Then either wait out the deletion delay and compare the result with the plan, or return at
+        once, so that the next step falls within the delay.
+        """
         bed, before = self.bed, self.observe()
         is_comparable = all(state.held or state.is_locked_out for _, state in in_bin(bed).values())
         said = planning.report(bed, list(files.values()), "--prune")
@@ -111,11 +121,15 @@ class Day:
 
     @property
     def is_calm(self):
-        """Whether no earlier commit is still within its delay."""
+        """Whether the deletion delays of all earlier commits are over."""
         return self.bed.clock.monotonic() >= self.calm_at
 
     def edit_person(self):
-        """A person without a file comes as a namesake, with another address."""
+        """Commit a new random spec for a person.
+
+        A person who had no file gets a new e-mail address, like a newcomer with a leaver's
+        username.
+        """
         name = self.random.choice(PEOPLE)
         email = self.files[name]["spec"]["email"] if name in self.files else ""
         self.commit(self.files | {name: self.person(name, email)})
@@ -191,7 +205,11 @@ class Day:
         self.lose_cluster(self.random.randbytes(32))
 
     def prune_and_revert(self):
-        """The revert may come after the delay if there are enough objects for a hold."""
+        """Delete all objects, and then apply the files again.
+
+        The files may come back after the deletion delay only if there are enough accounts to
+        trigger the guard against mass deletion.
+        """
         with self.applying_git_afterwards():
             accounts = [each for each in (*PEOPLE, "app") if each in self.files]
             owners = [e for e in accounts if e == "app" or self.bed.ready(USER, e)[0] == "True"]
@@ -254,7 +272,11 @@ class Day:
         assert state() == before, "property 1"
 
     def check_delay(self, before):
-        """A membership has two ends. It may go with the other one, or with that one's file."""
+        """Assert that entries in the recycle bin lose nothing during their deletion delay.
+
+        A membership may still end because of its other side: the user of a deleted group, or the
+        group of a deleted user.
+        """
         after = self.ui.kept()
         waiting = {n: e for n, (e, state) in in_bin(self.bed).items() if not state.is_locked_out}
         for name, entry in waiting.items():
@@ -294,7 +316,10 @@ class Day:
 
 
 def happened(before, after):
-    """A plan calls the way into the recycle bin a deletion, and the way out a creation."""
+    """Return the changes between two observations, in the terms that `plan` uses.
+
+    A move into the recycle bin counts as a deletion, and a restore counts as a creation.
+    """
     (old, was_binned, was_held, had), (new, is_binned, is_held, has) = before, after
     restored = {key for key in new if key[1] in was_binned - is_binned}
     old = {key: each for key, each in old.items() if key[1] not in was_binned or key in restored}
@@ -323,18 +348,20 @@ def foreseen(said):
 
 
 @pytest.mark.parametrize("seed", sorted({*range(FIRST, FIRST + DAYS), *REGRESSIONS}))
-def test_the_properties_hold_all_day(seed):
+def test_invariants_hold_during_random_git_commits_and_web_ui_edits(seed):
     Day(seed).play(Day.ORDINARY)
 
 
 @pytest.mark.parametrize("seed", range(FIRST, FIRST + DAYS // 2))
-def test_they_hold_on_a_day_with_disasters(seed):
+def test_invariants_hold_during_random_edits_with_cluster_loss_or_full_prune(seed):
     Day(seed).play((*Day.ORDINARY, Day.disable_without_commit, *Day.DISASTERS))
 
 
 @pytest.mark.parametrize("disaster", Day.DISASTERS)
 @pytest.mark.parametrize("leaving", [Day.delete_account, Day.disable_without_commit])
-def test_a_leaver_stays_out(leaving, disaster):
+def test_deleted_or_disabled_account_regains_no_access_after_cluster_loss_or_prune(
+    leaving, disaster
+):
     day = Day(1)
     wait(day.bed)
     leaving(day)

@@ -1,6 +1,7 @@
-"""Applying does what `plan` said, in the histories of the model test.
+"""Tests that applying manifests does what `plan` predicted, on random histories from access/.
 
-Their edits go into files. Each round is planned, then applied and pruned as a Git tool does it.
+The edits of a history change manifest files. Each round is planned, and then applied and pruned as
+a GitOps tool would do.
 """
 
 import os
@@ -24,11 +25,12 @@ BESIDE = {"make_by_hand", "add_by_hand", "delete_secret", "new_year"}
 
 
 class Repository:
-    """Manifests by the names that histories have for them."""
+    """The manifests of a simulated Git repository, keyed by the object names that histories use."""
 
     def __init__(self, settings):
         self._home = State(settings).home
-        # Only namespaces that the files name are pruned.
+        # `plan --prune` covers only namespaces that occur in the files, so keep one manifest in
+        # each.
         self.files = {
             name: schema(name) | {"metadata": {"name": "kept", "namespace": name}}
             for name in NAMESPACES
@@ -74,9 +76,11 @@ def plan_and_apply(player, repository, applied):
         if bed.exists(*address):
             bed.delete(*address)
     player.settle()
-    bed.clock.advance(RESYNC_SECONDS)  # by then exactMembers has found a retained account
+    # Wait for a resync, at which `exactMembers` finds retained accounts.
+    bed.clock.advance(RESYNC_SECONDS)
     player.settle()
-    # Joining races with the deletion of the user's or the group's object.
+    # Ignore a user's changes of groups if a join races with the deletion of the LldapUser or
+    # LldapGroup, because either outcome is allowed.
     gone = {name.rstrip("x") for _, name, _ in pruned} - repository.files.keys()
     planned, done = set(foreseen(said)), set(happened(before, observe(bed)))
     racing = {fact[0] for fact in planned ^ done if fact[1] == "joins" and gone.intersection(fact)}
@@ -98,7 +102,7 @@ def is_possible_by_hand(directory, step):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(COUNT))
-def test_applying_does_what_the_plan_said(seed):
+def test_plan_predicts_changes_made_by_applying_random_manifests(seed):
     history = random_history(seed, without={*WEIGHTS, *PLOTS, *NOT_PLANNED} - IN_FILES - BESIDE)
     player, repository = Player(history.settings), Repository(history.settings)
     applied, changes = set(), 0

@@ -1,7 +1,7 @@
-"""Random histories end the same with the recycle bin and without it, once the delay is over.
+"""Tests that random steps give the same result with and without the recycle bin.
 
-Restores and taken usernames are the two exceptions, so no history has them. To play more, set
-BIN_HISTORIES to their number.
+The results are compared after the deletion delay. They would differ if a step restored an entry or
+reused a username, so no step does that. Set BIN_HISTORIES to the number of sequences to play.
 """
 
 import os
@@ -29,7 +29,10 @@ USER, GROUP, MEMBERSHIP, SCHEMA = (
 
 
 class History:
-    """Plays each step on both beds. It chooses the steps by looking at the one with the bin."""
+    """Plays the same random steps on two test beds, with and without the recycle bin.
+
+    The steps are chosen from the state of the bed that has the recycle bin.
+    """
 
     def __init__(self, seed):
         self.random, self.steps, self._count = random.Random(seed), [], 0
@@ -37,7 +40,10 @@ class History:
         self.beds = self.bed, Bed(deletion_delay_seconds=DELAY)
 
     def play_round(self):
-        """Deletions come first, so that the other steps meet them in the delay and after it."""
+        """Play some deletions and four other steps, and then wait out the deletion delay.
+
+        The deletions come first, so that the other steps run while the delay is pending.
+        """
         for _ in range(self.random.randint(1, 3)):
             self.delete()
         others = [self.user, self.group, self.rename, self.membership, self.by_hand, self.schema]
@@ -73,7 +79,8 @@ class History:
         )
 
     def user(self):
-        # Of two objects that wait for one address, the one that happens to try first gets it.
+        # Choose an unused e-mail address. If two objects waited for the same address, the winner
+        # could differ between the two beds.
         wanted = {each["spec"]["email"] for each in self._objects(USER)}
         free = sorted({f"{number}@example.org" for number in range(4)} - wanted)
         spec = {"groups": self.random.sample(NAMES, self.random.randint(0, 2))}
@@ -131,7 +138,10 @@ class History:
 
 
 def live_state(bed):
-    """Return all that is outside of the bin, and all memberships, wherever their ends are."""
+    """Return the entries outside the recycle bin, the Secrets' names and the objects' conditions.
+
+    All memberships are included, even those of accounts and groups in the recycle bin.
+    """
     state, found = bed.lldap.snapshot(), {}
     for user_id, row in state.users.rows.items():
         if not bin_words(row):
@@ -156,7 +166,7 @@ def _own_attributes(row):
 
 
 @pytest.mark.parametrize("seed", range(int(os.environ.get("BIN_HISTORIES", "4"))))
-def test_after_the_delay_an_entry_holds_up_nothing(seed):
+def test_live_state_is_equal_with_and_without_recycle_bin_after_deletion_delay(seed):
     history = History(seed)
     for step in (history.schema, *[history.group, history.user] * 3):
         step()

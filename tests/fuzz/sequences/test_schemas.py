@@ -1,3 +1,5 @@
+"""Tests random sequences of changes to LldapAttributeSchemas, with the machine in schemas.py."""
+
 import pytest
 from hypothesis.stateful import run_state_machine_as_test
 
@@ -7,5 +9,5 @@ from tests.fuzz.sequences.schemas import Schemas
 
 @pytest.mark.slow
 @no_timeout_if_many
-def test_any_sequence_of_attributes_ends_with_one_true_holder_each():
+def test_attribute_has_at_most_one_ready_schema_object_after_random_changes():
     run_state_machine_as_test(Schemas, settings=examples(40))

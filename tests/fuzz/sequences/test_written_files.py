@@ -1,6 +1,6 @@
-"""Applying what `export`, `adopt` or `create` has written changes only what was asked for.
+"""Tests that applying the output of `export`, `adopt` or `create` makes no unrequested change.
 
-`FOLDERS=200 SEED=1000` before `pytest` tries each form on more directories.
+Set `FOLDERS=200 SEED=1000` in the environment to try each command on more random setups.
 """
 
 import datetime
@@ -51,7 +51,7 @@ CREATES = (
 
 
 def user_fields(expiry):
-    """Each of these is an optional part of a spec, as are those of `group_fields`."""
+    """Return the optional parts of an LldapUser spec, from which a random subset is used."""
     return [
         {"displayName": "Name", "firstName": "First", "lastName": "Last"},
         {"profilePolicy": "InitialOnly"},
@@ -75,7 +75,11 @@ def group_fields(other):
 
 
 class Household:
-    """Has entries from the web UI, objects from the folder, and objects from elsewhere."""
+    """A random setup of lldap, the cluster and a folder of manifests.
+
+    Some accounts and groups were created in the web UI. Only some of the objects have a file in the
+    folder `accounts`.
+    """
 
     def __init__(self, seed):
         self.random, self.bed = random.Random(seed), one_admin_bed()
@@ -89,7 +93,9 @@ class Household:
         wait(self.bed, 70)
         self.declare_objects()
         wait(self.bed, 200)
-        if self.random.random() < 0.3:  # Only the guard keeps the application in the group then.
+        # Sometimes delete the built-in group's LldapGroup. The application's account then stays in
+        # the group without an LldapGroup that allows its namespace.
+        if self.random.random() < 0.3:
             Path(f"accounts/{READERS_OBJECT}.yaml").unlink(missing_ok=True)
             self.bed.delete("LldapGroup", READERS_OBJECT)
             wait(self.bed)
@@ -97,7 +103,7 @@ class Household:
         self.lose_group_files()
 
     def lose_group_files(self):
-        """Prune some retained groups. Their members stay, also those that came by includeGroups."""
+        """Prune some LldapGroups with Retain. Their members stay, even included members."""
         for (kind, name, _), spec in sorted(self.specs().items()):
             is_retained = kind == "LldapGroup" and spec.get("deletionPolicy") == "Retain"
             if is_retained and self.random.random() < 0.6:
@@ -157,7 +163,7 @@ class Household:
         wait(self.bed, 140)
 
     def reasons(self):
-        """Return the recorded reasons of each membership. One from the web UI has none."""
+        """Return the recorded grants of each membership. A member added in the web UI has none."""
         found = client_of(self.bed).read_directory()
         records = {each.id: parse_record(stored_values(each)) for each in found.users}
         return {
@@ -180,7 +186,7 @@ def home(request, form, tmp_path, monkeypatch):
     return Household(f"{request.param} {form}")
 
 
-def test_the_objects_use_all_fields():
+def test_random_specs_cover_every_user_and_group_field():
     for kind, fields, others in (
         (LLDAP_USER, user_fields(""), {"username", "email", "groups"}),
         (LLDAP_GROUP, group_fields(""), {"displayName"}),
@@ -189,13 +195,13 @@ def test_the_objects_use_all_fields():
 
 
 @pytest.mark.parametrize("form", EXPORTS)
-def test_after_an_export_everybody_has_the_same_groups_for_the_same_reasons(home, form):
+def test_applying_exported_manifests_preserves_memberships_and_grants(home, form):
     reasons, specs, entries = home.reasons(), home.specs(), home.lldap.kept()
     home.run_and_apply(form)
     assert home.reasons().keys() == reasons.keys(), "somebody has other groups"
     for edge, now in home.reasons().items():
-        # Losing a group's file erases the include reason of a member who has another reason too.
-        # The new file brings that reason back.
+        # Pruning an LldapGroup erases the `includeGroups` grant of a member who also has another
+        # grant. Applying the exported file brings that grant back.
         lost = {e for e in home.reasons_before_loss.get(edge, ()) if e[0] is Source.INCLUDE}
         assert not reasons[edge] or reasons[edge] <= now <= reasons[edge] | lost, "other reasons"
         reasons[edge] |= now & lost
@@ -219,7 +225,7 @@ def test_after_an_export_everybody_has_the_same_groups_for_the_same_reasons(home
 
 
 @pytest.mark.parametrize("form", CREATES)
-def test_after_create_no_earlier_account_or_object_has_changed(home, form):
+def test_applying_output_of_create_preserves_existing_accounts_and_objects(home, form):
     reasons, specs, entries = home.reasons(), home.specs(), home.lldap.dump()
     home.run_and_apply(form)
     assert all(each <= home.reasons().get(e, set()) for e, each in reasons.items()), "a lost group"

@@ -1,4 +1,4 @@
-"""`make histories`: play many histories on all cores, and list each one that fails."""
+"""Play many random histories on all cores, and list those that fail (`make histories`)."""
 
 import argparse
 import multiprocessing
@@ -13,10 +13,12 @@ from tests.support.garbage import collect_rarely
 
 
 def main():
-    """Return 1 if a history failed."""
+    """Play the requested histories, and return the exit code: 1 if any failed, otherwise 0."""
     given = _arguments()
     numbers, counts, failed = range(given.first, given.first + given.count), Counter(), []
-    os.environ.setdefault("PYTHONHASHSEED", "0")  # The order of work follows that of sets.
+    # The order of the operator's work depends on the iteration order of sets. Fix the hash seed of
+    # the worker processes, so that a failure can be repeated.
+    os.environ.setdefault("PYTHONHASHSEED", "0")
     context = multiprocessing.get_context("spawn")
     with ProcessPoolExecutor(given.jobs, context, collect_rarely) as pool:
         outcomes = pool.map(partial(judge, without=given.without, shrinks=given.shrink), numbers)

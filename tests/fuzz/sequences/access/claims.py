@@ -1,4 +1,7 @@
-"""Checks what the operator says, in statuses and dry-runs, against a model that fits the facts."""
+"""Checks that statuses, dry-run messages and the output of `access` are true.
+
+They are compared with a model that has already been found to match lldap.
+"""
 
 import re
 from typing import NamedTuple
@@ -20,20 +23,27 @@ from tests.fuzz.sequences.access.state import (
 
 
 class Status(NamedTuple):
+    """The parts of an object's status that are compared with the model."""
+
     is_ready: bool = False
     reason: str = ""
     message: str = ""
     groups_ready: bool = False
     password_state: str = ""
-    is_reset: bool = False  # status.passwordResetAt has the value of the annotation
-    miscounted: int = 0  # status.memberCount less the members in lldap
+    # Whether `status.passwordResetAt` equals the annotation reset-password-at.
+    is_reset: bool = False
+    # `status.memberCount` minus the real number of members in lldap.
+    miscounted: int = 0
 
 
 NONE = Status()
 
 
 def false_statuses(model, statuses):
-    """Whatever is Ready must be as it says, and whatever nothing hinders must be Ready."""
+    """Return a message for each status that contradicts the model.
+
+    A Ready object must match lldap, and an object that nothing blocks must be Ready.
+    """
     wrong = [f"gone too early: {name}" for name in model.objects.keys() - statuses.keys()]
     for name, status in statuses.items():
         obj = model.objects.get(name)
@@ -127,14 +137,18 @@ WHY = {
 
 
 def false_access(model, rows):
-    """`lldap-operator access` must list every member, for reasons that the model has too."""
+    """Yield the errors in the rows that `lldap-operator access` printed.
+
+    The rows must list exactly the model's members, each with a cause that the model also has.
+    """
     for (user, group), why in model.reasons.items():
         row = rows.get((user, group), {"member": False})
         if row["member"] != bool(why):
             yield f"access is wrong about: {user} is in {group}"
         elif why:
             said, person = " ".join(row["reasons"]), model.owner(user)
-            # A member that was added by hand is the operator's once spec.groups names the group.
+            # Once `spec.groups` names the group, the operator also manages a member that was added
+            # in lldap.
             true = why | {SPEC} if person and group in person.admitted else why
             if not any(words in said for words, kinds in WHY.items() if true & kinds):
                 yield f"access says of {user} in {group}: {said}; the model has {sorted(why)}"
@@ -143,7 +157,7 @@ def false_access(model, rows):
 
 
 class Change(NamedTuple):
-    """The facts and the model's reasons before and after a dry-run was ended."""
+    """The facts and the causes of memberships, before and after a dry-run annotation is removed."""
 
     before: set
     after: set
@@ -152,9 +166,14 @@ class Change(NamedTuple):
 
 
 def false_preview(name, message, change, status):
-    """A dry-run must name what its object then does, and nothing that does not happen."""
+    """Return the errors in an object's dry-run message.
+
+    The message must name the changes that the object made after the dry-run ended. It must not
+    predict a change of members or a failure that did not happen.
+    """
     happened = change.before ^ change.after
-    message = re.sub(r"warn \w+: .*", "", message)  # A Warning's advice names no change.
+    # Ignore the text of a Warning, because it gives advice and predicts no change.
+    message = re.sub(r"warn \w+: .*", "", message)
     words = set(re.findall(r"\w+", re.sub(r"x+\b", "", message)))
     wrong = [
         f"does not name: {fact}"
@@ -174,7 +193,7 @@ def false_preview(name, message, change, status):
 
 
 def _effects(name, change):
-    """Yield the facts that the object itself may change, each with words that would name that."""
+    """Yield each fact that the object may change, with the words that would announce the change."""
     yield f"{name} exists", {"create", "delete", "recycle", "restore"}
     if f"{name} exists" in change.before - change.after:
         return

@@ -1,4 +1,4 @@
-"""Holds the operator to the model, one history at a time."""
+"""Plays a history on both the operator and the model, and reports where they differ."""
 
 import logging
 import sys
@@ -18,8 +18,11 @@ from tests.fuzz.sequences.access.state import BUILT_IN, GROUPS, INCLUDED, USERS
 
 
 class Comparison:
-    """After an interruption the operator may have done its work or not: then there are several
-    models, until the facts tell them apart."""
+    """Compares the operator with the model during one history.
+
+    After an interruption, the operator may have done any part of its work. `models` then holds one
+    model for each possibility, until the observed facts rule some of them out.
+    """
 
     def __init__(self, settings):
         self.player = Player(settings)
@@ -27,15 +30,20 @@ class Comparison:
         self.models = [Model(settings)]
         self.counts = Counter()
         self.played = []
-        self._statuses = {}  # at the last `settle`
-        self._logins = self.observer.logins()  # the same
-        self._early = {}  # the statuses of this round before its minutes of waiting
+        # The statuses at the last `settle`.
+        self._statuses = {}
+        # The Secrets and passwords at the last `settle`.
+        self._logins = self.observer.logins()
+        # The statuses of this round after the first retries, before the longer waits.
+        self._early = {}
         self.player.after_retries = self._note_statuses
-        self._round = []  # the steps since the last `settle`
-        self._wanted = [self.models[0].facts()]  # before them, and after each
+        # The steps since the last `settle`.
+        self._round = []
+        # The facts at the start of the round, followed by the expected facts after each step.
+        self._wanted = [self.models[0].facts()]
 
     def play(self, step):
-        """What is wrong after the step. One that is not possible is left out."""
+        """Play one step and return the errors found. Skip a step that is not possible now."""
         if not self.models or not all(is_possible(m, step, self._round) for m in self.models):
             return []
         self.played.append(step)
@@ -53,7 +61,10 @@ class Comparison:
         return sorted(self._lost_secrets(logins))
 
     def _let_go(self, statuses):
-        """An object that is deleted in dry-run need not wait if its deletion changes nothing."""
+        """Update the models for objects that have disappeared from the API server.
+
+        An object in dry-run can finish its deletion if the deletion changes nothing in lldap.
+        """
         for model in self.models:
             for name in [each for each in model.objects if each not in statuses]:
                 obj = model.objects[name]
@@ -69,7 +80,7 @@ class Comparison:
         return set.intersection(*(set(model.lost_secrets(logins)) for model in self.models))
 
     def review(self):
-        """Return what is wrong in the output of `lldap-operator access` after the last round."""
+        """Return the errors in the output of `lldap-operator access` after the last round."""
         rows = self.observer.access()
         return min((sorted(claims.false_access(m, rows)) for m in self.models), key=len, default=[])
 
@@ -101,7 +112,7 @@ class Comparison:
         return sorted(wrong)
 
     def _false_preview(self, outcomes, seen, statuses):
-        """If the round only ended a dry-run, compare what that had said with what happened."""
+        """Return the errors in a dry-run's prediction, if the round only ended that dry-run."""
         match self._round:
             case [["rest", name, ""]] if self._statuses.get(name, claims.NONE).reason == "DryRun":
                 self.counts["previews"] += 1
@@ -114,12 +125,13 @@ class Comparison:
         return []
 
     def _interrupted(self, seen, reasons):
-        """What was wanted after every step, and yet was taken away in between."""
+        """Return the entries and memberships that had to exist all round, but had a gap."""
         if ["restore_lldap"] in self._round:
             return set()
         throughout = seen.intersection(*self._wanted)
         for (user, group), why in reasons.items():
-            # A revocation waits for no new LldapGroup that is going to include the user.
+            # The operator does not delay a removal for a new LldapGroup that is about to include
+            # the user, so that membership may have a gap.
             is_new = ["create", group] in (step[:2] for step in self._round)
             if is_new and INCLUDED in self.models[0].reasons[user, group] - why:
                 throughout.discard(f"{user} is in {group}")
@@ -127,7 +139,11 @@ class Comparison:
         return in_lldap - in_lldap.intersection(*self.observer.moments)
 
     def _go_on_with(self, fitting, seen):
-        """If the operator was halfway between two models, none fits and the history ends."""
+        """Start the next round with the distinct models that match the observed facts.
+
+        If the operator's state lies between two models, no model matches and the history ends
+        early.
+        """
         self.models = []
         for model in fitting:
             self.models += [] if vars(model) in map(vars, self.models) else [model]
@@ -136,7 +152,7 @@ class Comparison:
 
 
 def _orders(model, work=Model.settle, answers=None):
-    """Yield it after the work, once for each outcome that the manual leaves open."""
+    """Yield a copy of the model after `work`, for each outcome that the manual leaves open."""
     settled, answers = model.copy(), dict(answers or {})
     asked = settled.open = dict(answers)
     work(settled)
@@ -148,13 +164,14 @@ def _orders(model, work=Model.settle, answers=None):
 
 
 def _goes_without_change(model, name):
-    """Whether the end of its dry-run makes no difference, in some order of the deletions."""
+    """Return whether the object's deletion changes no facts, in at least one order of deletions."""
     first = model.copy()
     for other, obj in first.objects.items():
         obj.deleted &= other == name
     for state in (first, model.copy(), *_orders(model)):
         for obj in state.objects.values() if state.outage else ():
-            obj.spec.pop("exactMembers", None)  # The operator may not know the members.
+            # During an outage, the operator may not know the group's current members.
+            obj.spec.pop("exactMembers", None)
         waiting = [each.facts() for each in _orders(state)]
         state.rest(name, "")
         if any(each.facts() in waiting for each in _orders(state)):
@@ -163,11 +180,12 @@ def _goes_without_change(model, name):
 
 
 def _outcomes(model):
-    """Yield it halfway, at each point where the operator may have stopped, and settled."""
+    """Yield a model for each state in which an interrupted operator may have stopped."""
     for halfway in _orders(model, Model.claim_all):
         halfway.give_up_first_passwords()
         yield halfway
-        leaving = halfway.copy()  # A lock-out takes the groups before it replaces the password.
+        # A lock-out removes the groups before it replaces the password, and may stop in between.
+        leaving = halfway.copy()
         for user in filter(model.entries.get, filter(leaving.entries.get, USERS)):
             leaving.leave_if_disabled(user)
             entry = leaving.entries[user]
@@ -176,7 +194,9 @@ def _outcomes(model):
         if (leaving.reasons, leaving.entries) != (halfway.reasons, halfway.entries):
             yield leaving
     if any(each.spec.get("groups") for each in model.objects.values()):
-        unadmitted = model.copy()  # Revocations come before admission is asked.
+        # The operator removes memberships before it submits new generated LldapMemberships for
+        # admission, and may stop in between.
+        unadmitted = model.copy()
         unadmitted.denied = {*GROUPS, *BUILT_IN}
         unadmitted.settle()
         unadmitted.denied = set(model.denied)
@@ -186,20 +206,21 @@ def _outcomes(model):
         for user in filter(settled.entries.get, filter(model.entries.get, USERS)):
             before, entry = model.entries[user], settled.entries[user]
             if entry.disabled and entry.trusted_by != before.trusted_by:
-                unconfirmed = settled.copy()  # The lock-out's last write is missing.
+                # The operator may also stop just before the last write of a lock-out.
+                unconfirmed = settled.copy()
                 unconfirmed.entries[user].trusted_by = before.trusted_by
                 yield unconfirmed
 
 
 def compare(history):
-    """What is wrong first, and the comparison that stopped there."""
+    """Play a history up to the first failing step, and return the errors and the `Comparison`."""
     comparison = Comparison(history.settings)
     wrong = next(filter(None, map(comparison.play, history.steps)), [])
     return wrong or comparison.review(), comparison
 
 
 def report(history):
-    """The shortest form of a failing history, with what is wrong at its end."""
+    """Shrink a failing history, and return it as YAML with its errors as comments."""
     wrong, comparison = compare(history)
     played = replace(history, steps=comparison.played)
     shortest = shrink(played, lambda each: wrong[0] in compare(each)[0])
@@ -207,7 +228,10 @@ def report(history):
 
 
 def judge(number, *, without=(), shrinks=False):
-    """Return what is wrong, which includes an error that the operator survived, and the counts."""
+    """Play the history `number`, and return its errors as text together with its statistics.
+
+    An exception that the operator logged and survived also counts as an error.
+    """
     log, root = BufferingHandler(sys.maxsize), logging.getLogger()
     log.setLevel(logging.ERROR)
     root.addHandler(log)

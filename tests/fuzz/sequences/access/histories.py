@@ -1,7 +1,7 @@
-"""Random histories: what people do and what breaks, as plain data.
+"""Generates random histories of edits and failures, and shrinks those that fail.
 
-A step is a list: the name of a method of Player, and its arguments. The operator has time for its
-work at `settle`, and for a part of it at one of INTERRUPTIONS.
+A step is a list with the name of a `Player` method and its arguments. The operator finishes its
+work at a `settle` step, and does part of its work at the steps in `INTERRUPTIONS`.
 """
 
 import random
@@ -61,7 +61,8 @@ PASSWORD_STEPS = {
     "change_key",
     "upgrade_lldap",
 }
-# A plot is a few rounds that belong together, and that chance would seldom put in a row.
+# A plot is a scripted series of rounds that random steps would seldom produce. The numbers are the
+# weights with which the plots are drawn.
 PLOTS = {
     "preview": 6,
     "take_back": 3,
@@ -85,7 +86,7 @@ class History:
 
     @classmethod
     def of(cls, document):
-        """The history whose text was read as this YAML document."""
+        """Build a history from a parsed YAML document, with defaults for missing settings."""
         return cls(DEFAULTS | document.get("settings", {}), document["steps"])
 
     def __str__(self):
@@ -98,7 +99,7 @@ class History:
 
 
 def with_defaults(step):
-    """A step that creates a user leaves out what is usual."""
+    """Return the step, with the default password fields added if it creates an LldapUser."""
     match step:
         case ["create" | "adopt_elsewhere" as verb, name, spec] if name in USERS:
             usual = {"passwordPolicy": "Ignore", "passwordSecretRef": {"name": f"{name}-1"}}
@@ -107,20 +108,21 @@ def with_defaults(step):
 
 
 def tell(model, step):
-    """A step that the model has no method for must change nothing."""
+    """Apply a step to the model. A step without a model method is expected to change nothing."""
     verb, *arguments = with_defaults(step)
     if hasattr(model, verb):
         getattr(model, verb)(*arguments)
 
 
 class _Author:
-    """Draws steps that fit what is there."""
+    """Draws random steps for the model's current state."""
 
     def __init__(self, source, model, without):
         self._random = source
         self._model = model
         self._without = without
-        # Few things and few sorts of steps in each history, so that they meet often.
+        # Use few objects and few kinds of step in each history, so that steps often affect the same
+        # object.
         self._about_passwords = small = self._one(True, False, False)
         self._users = source.sample(USERS, 1 if small else self._one(1, 2, 2, 3))
         self._groups = source.sample(GROUPS, 1 if small else self._one(1, 2, 3, 3))
@@ -142,7 +144,10 @@ class _Author:
         return [each for each in choices if self._random.random() < 0.6]
 
     def _fields(self, name):
-        """Fields with a value each; the more often one is listed, the more often it is drawn."""
+        """Return (field, random value) pairs for the object.
+
+        A field that is listed several times is drawn more often.
+        """
         one, year = self._one, self._model.year
         policy = ("deletionPolicy", one(None, "Retain", "Retain", "Delete"))
         expiry = ("expiresAt", one(None, None, f"{year}-01-01", *[f"{year + 1}-01-01"] * 2))
@@ -205,7 +210,7 @@ class _Author:
         return [verb, *arguments[verb]]
 
     def rounds(self):
-        """Yield rounds without end. Each is drawn when the model has settled the one before."""
+        """Yield rounds endlessly. The caller must settle the model after each round."""
         yield self._first_round()
         while True:
             if self._plots and self._random.random() < 0.3:
@@ -223,7 +228,7 @@ class _Author:
             yield ["edit", name, dict(self._fields(name)[:1])]
 
     def _round(self, *steps):
-        """Yield these steps or random ones, often in the middle of some trouble."""
+        """Yield the given steps or random steps, often with an outage or an interruption."""
         trouble = self._one("", "", "", *OUTAGES, *OUTAGES, *INTERRUPTIONS)
         if trouble in OUTAGES and not steps:
             yield [trouble]
@@ -278,7 +283,10 @@ class _Author:
 
 
 def random_history(seed, without=()):
-    """The history of that number. `without`: steps, plots, fields and settings to leave out."""
+    """Return the random history for `seed`.
+
+    `without` lists the steps, plots, fields and settings to leave out.
+    """
     source = random.Random(seed)
     drawn = {
         "seed": seed,
@@ -302,7 +310,7 @@ def random_history(seed, without=()):
 
 
 def shrink(history, fails):
-    """A history that still `fails`, and of which no step, field or setting can be left out."""
+    """Remove steps, fields and settings from a history for as long as `fails` stays true."""
     for name in USERS + GROUPS + BUILT_IN:
         others = replace(history, steps=[s for s in history.steps if name not in str(s[1:2])])
         history = others if others != history and fails(others) else history

@@ -1,4 +1,4 @@
-"""Who is in which group, by docs/reference/access.md."""
+"""The model's rules for group membership, as described in docs/reference/access.md."""
 
 from tests.fuzz.sequences.access.state import (
     BUILT_IN,
@@ -19,13 +19,21 @@ from tests.fuzz.sequences.access.state import (
 class MembershipRules(State):
     def __init__(self, settings):
         super().__init__(settings)
-        self._members = set()  # when the last `settle` began
-        self._inclusions = set()  # (user, group, included group)
-        self._included = set()  # the same when the last `settle` began
-        self._refused = set()  # members whom the group has refused since, unless it includes them
+        # The (user, group) memberships that existed when the last `settle` began.
+        self._members = set()
+        # A (user, group, included group) triple for each membership through `includeGroups`.
+        self._inclusions = set()
+        # The triples of `_inclusions` that were in effect when the last `settle` began.
+        self._included = set()
+        # The (user, group) pairs that `allowedNamespaces` or `exactMembers` has removed during this
+        # `settle`. Such a user stays in the group only through `includeGroups`.
+        self._refused = set()
 
     def _written(self, user, group):
-        """Of two memberships for one pair, the one that still asks counts."""
+        """Return the explicit LldapMembership for the user and the group, or None.
+
+        If there are two, prefer a membership that is neither deleted nor expired.
+        """
         found = self.memberships(user, group)
         return min(found, key=lambda each: each.deleted or self.expired(each), default=None)
 
@@ -51,21 +59,25 @@ class MembershipRules(State):
         return any(self.objects[name].deleted for name in names)
 
     def follow_former_name(self, user, group):
-        """A member by hand may pass for one that spec.groups has put there."""
+        """Allow the removal of a member added in lldap, if `spec.groups` used to name the group.
+
+        The operator may mistake that member for a member that it added itself.
+        """
         person, why = self.owner(user), self.reasons[user, group]
         if not person:
             return
         is_open = group in person.outdated
         if not person.resting:
             person.outdated.discard(group)
-            # The group may be heard to open before the name is heard to go.
+            # The operator may see the group allow the namespace before it sees the group's name
+            # disappear from `spec.groups`.
             is_dropped = group in person.admitted - set(person.spec.get("groups") or ())
             is_open |= is_dropped and self.may_join(user, group)
         if why == {HAND} and is_open and not self.either(f"{user} stays in {group} by hand"):
             why.clear()
 
     def follow_names(self, user, group):
-        """spec.groups, written memberships and allowedNamespaces."""
+        """Apply `spec.groups`, explicit LldapMemberships and `allowedNamespaces` to one pair."""
         why = self.reasons[user, group]
         was_named, was_recorded = why & NAMED, bool(why - {INCLUDED, HAND})
         was_found, may_join = why & {HAND, RETAINED}, self.may_join(user, group)
@@ -79,7 +91,8 @@ class MembershipRules(State):
                 why |= asking
                 self.inherited.discard((user, group))
         elif is_own or (why == {INCLUDED} and not self.owner(group)):
-            why |= asking  # one takes over from the other
+            # The user is already a member, so a new grant can replace the old grant.
+            why |= asking
         if WRITTEN in why and self._is_replaced(user, group) and not self.objects[user].deleted:
             why.discard(SPEC)
         if self.acting(group) and not self.allows(group, user):
@@ -95,7 +108,10 @@ class MembershipRules(State):
             why.discard(HAND)
 
     def take_over_inclusions(self, group):
-        """The group has just lost its object. An object that goes too may not see that."""
+        """Let direct grants replace the inclusions of a retained group whose LldapGroup is gone.
+
+        An object that is deleted at the same time may be gone before its grant can take over.
+        """
         for user in USERS:
             going = (each.deleted for each in self.memberships(user, group))
             races = any(going) or (user in self.objects and self.objects[user].deleted)
@@ -110,7 +126,9 @@ class MembershipRules(State):
 
     def _take_namespace_off(self, user, group, was_named):
         why = self.reasons[user, group]
-        if was_named or RETAINED in why:  # a group that only keeps members does not step in
+        # The user now counts as a new member, so an inclusion that only keeps existing members does
+        # not keep this user.
+        if was_named or RETAINED in why:
             self._refused |= self._members & {(user, group)}
             self._members.discard((user, group))
         why -= {*NAMED, RETAINED}
@@ -118,13 +136,17 @@ class MembershipRules(State):
             person.outdated.add(group)
 
     def _is_replaced(self, user, group):
-        """Whether a written membership stands for the same name as spec.groups would."""
+        """Return whether an explicit LldapMembership replaces the generated one.
+
+        The explicit membership must be active, and use the same name for the group as
+        `spec.groups`.
+        """
         person, written = self.acting(user), self._written(user, group)
         asks = written and not (written.resting or written.deleted or self.expired(written))
         return person and asks and written.misnamed[group] == person.misnamed[group]
 
     def _follow_spec(self, user, group):
-        """Take away what the LldapUser no longer asks for; return what it asks for."""
+        """End the LldapUser's outdated grants, and return the grant that its spec requests."""
         why, person = self.reasons[user, group], self.owner(user)
         written = self._written(user, group)
         if not person or person.resting:
@@ -136,7 +158,7 @@ class MembershipRules(State):
         if person.misnamed[group] and group in person.respelled:
             why.discard(SPEC)
         if named and person.misnamed[group] and SPEC not in why:
-            # A former name means the renamed group only for a member that it has named before.
+            # A renamed group's old name still works only for a user who joined under that name.
             is_same = not written or written.misnamed[group] == person.misnamed[group]
             named = is_same and bool(why - {HAND, INCLUDED})
         if not named:
@@ -155,7 +177,7 @@ class MembershipRules(State):
         return set()
 
     def _follow_membership(self, user, group):
-        """The same for an LldapMembership."""
+        """End the LldapMembership's grant if it is over, and return the grant that it requests."""
         why, written = self.reasons[user, group], self._written(user, group)
         if not written or written.resting:
             return set()
@@ -174,7 +196,10 @@ class MembershipRules(State):
         return set()
 
     def leave_if_disabled(self, user):
-        """A protected account keeps its password, and the groups that it was given in lldap."""
+        """Remove a disabled or expired user from its groups.
+
+        A protected account keeps the groups that it was added to in lldap, or was retained in.
+        """
         if (obj := self.acting(user)) and self.locks_out(obj):
             kept = [{HAND}, {RETAINED}] if self.protectors(user) else []
             for group in GROUPS + BUILT_IN:
@@ -191,12 +216,14 @@ class MembershipRules(State):
             (group, other)
             for group, obj in acting.items()
             for other in obj.spec.get("includeGroups") or ()
-            # A wait for the password costs no group above the one that is waited for.
+            # An account that waits for its new password cannot join a group yet. It still keeps the
+            # groups that include that group.
             if self._includes(user, group, other, may_wait=True)
         ]
         direct = set(filter(why.get, why))
         for group, other in edges:
-            reached = direct - {group}  # A cycle keeps nobody in by itself.
+            # Leave the group itself out, so that a cycle of inclusions cannot keep a member.
+            reached = direct - {group}
             for _ in GROUPS:
                 reached |= {above for above, below in edges if below in reached} - {group}
             if other in reached and self._includes(user, group, other):
@@ -204,7 +231,7 @@ class MembershipRules(State):
                 self._inclusions.add((user, group, other))
 
     def _includes(self, user, group, other, *, may_wait=False):
-        """Whether the user is in `group` as long as it is in `other`."""
+        """Return whether being in `other` makes the user a member of the including `group`."""
         obj = self.objects[group]
         consents = other not in BUILT_IN or self._takes_namespace_of(other, group)
         if self.owner(other) and not self.allows(group, other):
@@ -214,13 +241,16 @@ class MembershipRules(State):
         adds = consents and self.owner(other) and other not in obj.misnamed and not obj.deleted
         stays = (may_wait or (user, group) in self._refused) and not self.is_disabled(user)
         adds = adds and (stays or self._takes_new(user, group))
-        # A former name means the renamed group only for whom it has included before.
+        # A renamed group's old name still works only for a user who was included under that name.
         has_included = (user, group, other) in self._included and other not in obj.respelled
         is_meant = other not in obj.misnamed or has_included
         return adds or (is_meant and (user, group) in self._members)
 
     def include_before_claim(self, user):
-        """Only an object that has taken the account makes it wait for its password."""
+        """Allow groups to include an account just before a new LldapUser takes the account over.
+
+        The account waits for its new password only after the LldapUser has taken it over.
+        """
         obj = self.objects.get(user)
         if not obj or obj.owns or obj.resting or self.policy(user) not in ENFORCING:
             return
@@ -240,17 +270,21 @@ class MembershipRules(State):
         listed = written and written.resting != "dry-run" and not self.expired(written)
         asked = WRITTEN in why or (SPEC in why and user in self.objects)
         spared = listed and self.home(user) == self.home(group)
-        if listed:  # A former name means the renamed group only for whom it has spared before.
+        # A renamed group's old name protects a member from `exactMembers` only if the
+        # LldapMembership has protected that member before.
+        if listed:
             spared &= written.has_spared or not written.misnamed[group]
             written.has_spared = bool(spared and why and self.is_exact(group))
         if self.protectors(user) and self.is_disabled(user) and self.may_join(user, group):
-            # Such an account is given no reason, but a manifest that names it still counts.
+            # A protected, disabled account gets no grant. `exactMembers` still keeps the account if
+            # a manifest names it as a member.
             spared = listed or group in self.objects[user].admitted
         others = why if self.is_disabled(user) else why - {INCLUDED}
         if not (others and self.acting(group) and self.is_exact(group)) or spared:
             return False
         if asked and WRITTEN not in why and not self.entries[user].origin:
-            # A deletion that did not need lldap has left the owner attribute there.
+            # If the deletion finished without a call to lldap, the account still has its owner
+            # attribute.
             asked = self.either(f"{user} was retained with its owner attribute")
         return not asked
 
@@ -263,16 +297,18 @@ class MembershipRules(State):
         self._members -= set(pairs)
         self._refused |= set(pairs)
         self.follow_includes(user)
-        for pair in filter(self.reasons.get, pairs):  # an included group keeps it in
+        # If `includeGroups` keeps the user in the group, the other causes stay too.
+        for pair in filter(self.reasons.get, pairs):
             self.reasons[pair] |= before[pair]
             self.follow_includes(user)
 
     def join_through_going_groups(self):
-        """Such a grant, too, may or may not come before the deletion."""
+        """Allow both outcomes when a new inclusion races with the deletion of an LldapGroup."""
         if not any(obj.deleted for obj in filter(None, map(self.acting, GROUPS))):
             return
         for user in filter(self.awaits_password, USERS):
-            if self.acting(user) and self.objects[user].deleted:  # The wait ends with the object.
+            # The account stops waiting for its new password when its LldapUser is deleted.
+            if self.acting(user) and self.objects[user].deleted:
                 self.entries[user].trusted_by = self.objects[user].uid
                 self.follow_includes(user)
         for (user, group), why in self.reasons.items():

@@ -1,4 +1,7 @@
-"""What the manual promises after each step of a history. It imports nothing of the product."""
+"""The model, which predicts lldap's state after each step of a history from the manual's rules.
+
+It imports nothing from the product, so that it cannot share the product's bugs.
+"""
 
 from copy import deepcopy
 
@@ -24,16 +27,24 @@ from tests.fuzz.sequences.access.state import (
 
 
 class Model(MembershipRules, RecycleBinRules):
-    """It has a method for each step of a history. Only `settle` does the operator's work."""
+    """The expected state of the cluster and of lldap during a history.
+
+    A step of a history calls the method of the same name, which records the event. `settle` then
+    applies the changes that the operator is expected to make.
+    """
 
     def __init__(self, settings):
         super().__init__(settings)
         self.backup = None
         self.outage = self._restarts = False
-        self._were_binned = {}  # entries that an older database shows outside the recycle bin
+        # The entries that were in the recycle bin until an older lldap database was restored.
+        self._were_binned = {}
         self._outsiders_groups = []
-        self._orphans = {}  # generated memberships that the garbage collector may not have seen
-        self._former = {}  # the uuids at the last comparison
+        # For each force-deleted object, the groups of its generated LldapMemberships. The garbage
+        # collector may not have deleted those memberships yet.
+        self._orphans = {}
+        # The uuid of each account and group at the last comparison.
+        self._former = {}
 
     # --- what people do in Kubernetes ----------------------------------------------------------
 
@@ -83,7 +94,8 @@ class Model(MembershipRules, RecycleBinRules):
         if name in self.entries:
             self.entries[name].owned_by = self.objects[name].uid
 
-    revert = rename_object  # The manifest that comes back is a new object too.
+    # A manifest that is deleted and applied again creates a new object, as a rename does.
+    revert = rename_object
 
     def rename_group(self, group, *_how):
         for name, each in self.objects.items():
@@ -159,7 +171,7 @@ class Model(MembershipRules, RecycleBinRules):
         self.entries[name].attribute = "by hand"
 
     def erase_grants(self, _user):
-        """The operator puts the record back."""
+        """Change nothing, because the operator is expected to rewrite the record of grants."""
 
     def change_password(self, user):
         account = self.entries[user]
@@ -195,24 +207,30 @@ class Model(MembershipRules, RecycleBinRules):
         for name in self.objects.keys() & {*USERS, *GROUPS}:
             self.objects[name].owns = False
         for user in set(USERS) - self.objects.keys() - self.entries.keys():
-            self.released |= self.generated_for(user).keys()  # Nobody has deleted the account.
+            # The account vanished with the restore and not through a deletion, so its generated
+            # Secrets may stay.
+            self.released |= self.generated_for(user).keys()
         self._follow_newer_memberships(newer, reasons)
 
     def _follow_newer_memberships(self, newer, reasons):
-        """What the operator had granted by then, and nothing asks for now, is revoked."""
+        """Adjust the grants in a restored lldap database to today's LldapMemberships.
+
+        A grant from the backup is revoked if its LldapMembership no longer exists.
+        """
         for (user, group), why in self.reasons.items():
             if user in self.objects and not self.memberships(user, group) and why & {WRITTEN, LOST}:
                 why -= {WRITTEN, LOST, HAND}
                 if group not in self.objects:
                     why.discard(INCLUDED)
-            is_proved = why and WRITTEN in reasons[user, group]  # by the membership's status
+            # The LldapMembership's status still shows the grant, even if the backup does not.
+            is_proved = why and WRITTEN in reasons[user, group]
             if is_proved and all(newer[n].uuid == self.entries[n].uuid for n in (user, group)):
                 why.add(WRITTEN)
 
-    # --- what comes of it ----------------------------------------------------------------------
+    # --- the expected outcome ------------------------------------------------------------------
 
     def facts(self):
-        """All that is so, as sentences."""
+        """Return the expected state of lldap as a set of sentences, such as "ann is in red"."""
         found = {f"{user} is in {group}" for (user, group), why in self.reasons.items() if why}
         found |= {f"{OUTSIDER} is in {group}" for group in self._outsiders_groups}
         for name, entry in self.entries.items():
@@ -227,12 +245,12 @@ class Model(MembershipRules, RecycleBinRules):
         return found
 
     def remember(self, logins):
-        """Note what the next comparison starts from."""
+        """Store the current uuids and passwords as the baseline for the next comparison."""
         self._former = {name: each.uuid for name, each in self.entries.items()}
         self.note_passwords(logins)
 
     def settle(self):
-        """Do what the operator has to."""
+        """Apply all changes that the operator is expected to make by the end of the round."""
         self._refused, self._orphans = set(), {}
         self._members = {pair for pair, why in self.reasons.items() if why}
         self._included = {each for each in self._inclusions if INCLUDED in self.reasons[each[:2]]}
@@ -264,7 +282,7 @@ class Model(MembershipRules, RecycleBinRules):
             self.settle()
 
     def claim_all(self):
-        """Create and adopt accounts and groups, which comes before any change of members."""
+        """Create and adopt accounts and groups, as the operator does before changing members."""
         self._look_at_bin()
         for name in GROUPS + USERS:
             if name in USERS:
@@ -273,7 +291,11 @@ class Model(MembershipRules, RecycleBinRules):
             self._follow_attribute(name)
 
     def _look_at_bin(self):
-        """Only the process that has seen an entry there knows its time, and puts it back."""
+        """Update the recycle bin after a restart of the operator or a restore of lldap's database.
+
+        A restored database may lack the move of an entry to the recycle bin. The operator repeats
+        the move only if it has not restarted, because it knows the original time only from memory.
+        """
         if self._restarts:
             self.find_overdue(self.entries)
         for name, (newer, remembered) in () if self._restarts else self._were_binned.items():
@@ -286,7 +308,7 @@ class Model(MembershipRules, RecycleBinRules):
         self.outage, self._restarts, self._were_binned = False, False, {}
 
     def _follow_attribute(self, name):
-        """A value is set while it is declared, and cleared once it no longer is."""
+        """Set the custom attribute from the spec, or clear it if the spec no longer has it."""
         obj, entry = self.acting(name), self.entries.get(name)
         if not obj or obj.deleted or self.protectors(name):
             return
@@ -311,12 +333,15 @@ class Model(MembershipRules, RecycleBinRules):
             if entry.disabled and entry.is_undated and not self.locks_out(obj):
                 is_known = not entry.had_password and self.either(f"{name} is known to be new")
                 is_new = is_known or (is_new and self.dates == "none")
-                if self.dates != "none":  # The upgrade has given it a newer date.
+                # The upgrade of lldap has given the account a password date later than its
+                # lock-out.
+                if self.dates != "none":
                     entry.lacks_password = "never set" if is_new else "revoked"
                     entry.is_undated = not self.either(f"{name} was locked out again since")
             is_begun = entry.is_half_locked and self.either(f"the lock-out of {name} had begun")
             if (entry.disabled or is_begun) and is_new:
-                entry.trusted_by = obj.uid  # Once enabled, it is like a new account.
+                # An account that never had a password counts as new when it is enabled again.
+                entry.trusted_by = obj.uid
             entry.disabled, entry.is_half_locked = self.locks_out(obj), False
 
     def _adopt(self, name):
@@ -335,7 +360,7 @@ class Model(MembershipRules, RecycleBinRules):
         return policy == "Delete" or (not policy and self.entries[name].origin != "adopted")
 
     def _may_go(self, name):
-        """Whether an object is deleted, and its deletion waits for nothing."""
+        """Return whether the object is being deleted and nothing blocks its deletion."""
         obj = self.objects[name]
         if not obj.deleted or obj.resting:
             return False
@@ -358,13 +383,15 @@ class Model(MembershipRules, RecycleBinRules):
         leavers = {user for user, group in self._members if not self.reasons[user, group]}
         leavers |= {user for user, group in named if self.reasons[user, group] == {INCLUDED}}
         for user, group in self._members if len(going) > 1 else named:
-            # An including group that stays follows the others only until its object is gone.
+            # A retained group applies its `includeGroups` only until its LldapGroup is gone, so the
+            # result depends on the order of the changes.
             why = self.reasons[user, group]
             is_open = why <= {INCLUDED} if len(going) > 1 else why == {INCLUDED}
             if user in leavers and group in including and is_open:
                 (why.add if self.either(f"{user} stayed in {group}") else why.discard)(INCLUDED)
         for user, group in sorted(self._members):
-            # Without its object an included group keeps members, unless the user left first.
+            # When an included group loses its LldapGroup, its members stay in the including group.
+            # A user who left the including group before that deletion does not stay.
             obj, why = self.acting(group), self.reasons[user, group]
             below = set(going) & set(obj.spec.get("includeGroups") or ()) if obj else ()
             races = not why and any(self.reasons[user, each] for each in below)
@@ -385,6 +412,7 @@ class Model(MembershipRules, RecycleBinRules):
             self.delete_entry(name)
         elif name in USERS and policy != "Retain":
             for group in GROUPS + BUILT_IN:
-                if HAND not in self.reasons[name, group]:  # It keeps what it had before.
+                # The account keeps a group that it was also added to in lldap.
+                if HAND not in self.reasons[name, group]:
                     self.reasons[name, group].discard(SPEC)
         del self.objects[name]

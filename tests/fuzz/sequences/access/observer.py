@@ -1,4 +1,4 @@
-"""Reads what came of a history: from lldap's database, by logins, and from the API server."""
+"""Reads the real outcome of a history from lldap's database, logins and the API server."""
 
 import base64
 import json
@@ -14,14 +14,21 @@ PEOPLE = (*USERS, OUTSIDER)
 
 
 class Observer:
-    """`moments` has who was in which group after each write to lldap."""
+    """Reads the state of the player's lldap and cluster.
+
+    `moments` collects the facts about accounts and groups after each write to lldap.
+    """
 
     def __init__(self, player):
         self.moments = []
         self._player, self._bed = player, player.bed
-        self._groups = {}  # uuid → name in the model; a group keeps that when it is renamed
+        # Each group's name in the model, by uuid. That name stays when the group is renamed in
+        # lldap.
+        self._groups = {}
         self._uuids, self._tried = {}, set()
-        self._known = {}  # what lldap stores → the password, and the key with which it works
+        # Maps the password data that lldap stores to the plain password and to the number of the
+        # server key with which that password works.
+        self._known = {}
         player.on_write = lambda: self.moments.append(self._directory()[0])
 
     def _directory(self):
@@ -44,20 +51,23 @@ class Observer:
                     is_visible = shown.rstrip("x") in GROUPS + BUILT_IN
                     found.add(f"{name} exists" if is_visible else f"{name} has another name")
                     found |= _attribute(name, row)
-                    # The model does not follow the second cluster's user into including groups.
+                    # The model tracks the second cluster's user only in the built-in groups.
                     known = row.links.intersection(PEOPLE if name in BUILT_IN else USERS)
                     found |= {f"{user} is in {name}" for user in known}
         return found, uuids
 
     def facts(self):
-        """Return the sentences of Model.facts. What is so now is "former" at the next call."""
+        """Return lldap's state as sentences in the format of `Model.facts`.
+
+        A changed uuid is reported relative to the previous call.
+        """
         found, uuids = self._directory()
         found |= {f"{n} has another uuid" for n, u in uuids.items() if self._uuids.get(n, u) != u}
         self._uuids = uuids
         return found
 
     def logins(self):
-        """Return the Secrets, but for those that go with their namespace, and the passwords."""
+        """Return the users' passwords, and the Secrets outside terminating namespaces."""
         secrets = {
             each["metadata"]["name"]: base64.b64decode(each["data"].get("password", "")).decode()
             for each in self._bed.admin.get("/api/v1/secrets")["items"]
@@ -71,7 +81,10 @@ class Observer:
         return "deletionTimestamp" in self._bed.api.store.get("namespaces", namespace)["metadata"]
 
     def _password(self, user, secrets):
-        """A login is costly, so each password is tried once on what lldap stores."""
+        """Return the user's password and the number of its server key, or None if unknown.
+
+        Logins are slow, so each candidate is tried only once for each stored password.
+        """
         with self._bed.lldap.database() as store:
             stored = store.password(user)
         in_secrets = [value for name, value in secrets.items() if name.startswith(user)]

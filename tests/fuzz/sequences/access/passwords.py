@@ -1,6 +1,7 @@
-"""What docs/guides/passwords.md promises. The model predicts no password and no Secret.
+"""Checks the promises that docs/guides/passwords.md makes about passwords and Secrets.
 
-It is shown them after each step, and only notes what has to hold when the round is over.
+The model does not predict the values of passwords or Secrets. It receives the observed values after
+each step, and records the conditions that must hold at the end of the round.
 """
 
 from typing import NamedTuple
@@ -13,11 +14,14 @@ OWN = "a password of her own"
 
 
 class Logins(NamedTuple):
-    """What was observed."""
+    """The observed Secrets, and the passwords with which users can log in."""
 
-    secrets: dict  # name → password
-    passwords: dict  # user → password, if anybody knows it
-    working: set  # the users whose password was set with lldap's present key
+    # The password in each Secret, by the Secret's name.
+    secrets: dict
+    # Each user's password, if it is `OWN` or was found in a Secret.
+    passwords: dict
+    # The users whose password was set with lldap's current server key.
+    working: set
 
     def facts(self):
         known = {"her own password": OWN} | {f"Secret {k}": v for k, v in self.secrets.items()}
@@ -49,7 +53,11 @@ class PasswordPromises(State):
         return user in self.objects and (self.policy(user), self.secret_of(user), self.edits)
 
     def expect_password(self, user):
-        """The password stays, unless the spec asks for a lock-out or for the Secret's password."""
+        """Record which password the account must have at the end of the round.
+
+        The password must stay unchanged, unless the spec requires a lock-out or the Secret's
+        password.
+        """
         obj, account = self.objects[user], self.entries[user]
         policy, name = self.policy(user), self.secret_of(user)
         if policy not in GENERATING:
@@ -75,7 +83,11 @@ class PasswordPromises(State):
             account.lacks_password = ""
 
     def give_up_first_passwords(self):
-        """Without dates, a password that was being set may have become the person's own."""
+        """Stop expecting first passwords and resets after an interruption, if lldap has no dates.
+
+        Without password dates, the operator cannot know whether the person has chosen a password
+        since the interrupted write.
+        """
         for user in filter(self.acting, USERS if self.dates == "none" else ()):
             obj, account = self.objects[user], self.entries[user]
             if self.policy(user) in FOR_PEOPLE and self.can_use_secret(user):
@@ -89,7 +101,10 @@ class PasswordPromises(State):
         account.lacks_password = account.lacks_password or "revoked"
 
     def lost_secrets(self, logins):
-        """Yield what the operator must not have done in the last step, and note the Secrets."""
+        """Yield a message for each Secret that the last step wrongly changed or deleted.
+
+        Then store the observed Secrets for the next step.
+        """
         for name, value in self.secrets.items():
             if name in self.written and value not in {None, logins.secrets.get(name)}:
                 yield f"Secret {name} is somebody else's, and was changed"
@@ -99,7 +114,7 @@ class PasswordPromises(State):
         self.released &= self.secrets.keys()
 
     def broken_promises(self, logins):
-        """Yield what is wrong when the operator has had time."""
+        """Yield a message for each wrong password or Secret at the end of a round."""
         for user in USERS:
             account, password = self.entries.get(user), logins.passwords.get(user)
             left = {n for n in logins.secrets.keys() - self.written - self.released if user in n}
@@ -130,4 +145,6 @@ class PasswordPromises(State):
             account.password, account.follows = logins.passwords.get(user), ()
             account.had_password |= account.password not in {None, OWN}
             if self.dates == "none" and not account.disabled:
-                account.lacks_password = ""  # From now on nobody can tell.
+                # Without password dates, the operator can no longer see that the account lacks a
+                # password.
+                account.lacks_password = ""

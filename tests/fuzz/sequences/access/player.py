@@ -26,20 +26,25 @@ from tests.support.directory import Directory
 from tests.support.kubebed import status_answer
 
 CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
-RESYNC_SECONDS = 20_000.0  # so rare that no resync makes up for an event that was missed
+# Resyncs are rare, so that a resync does not hide an event that the operator missed.
+RESYNC_SECONDS = 20_000.0
 BIN_SECONDS = 30 * 86_400.0
 RESET = f"{GROUP}/reset-password-at"
-WAITS = (5, 61, 61)  # for retries, the deletion delay and the minutes of grace
+# The seconds to wait in turn at the end of a round. They cover retries, the deletion delay and the
+# operator's one-minute grace periods.
+WAITS = (5, 61, 61)
 RETAINING = ("delete", "delete_all", "delete_namespace", "force_delete", "rest", "rename_group")
 WRITES = ("create", "update", "delete", "add", "remove", "/auth/opaque/register/finish")
 
 
 class Crash(BaseException):
-    """The operator's process ends here."""
+    """Raised inside the operator to simulate a crash of its process."""
 
 
 class HistoryBed(Bed):
-    has_policies = False  # The policies would take most of the time. tests/acceptance covers them.
+    # Admission policies are off, because they would take most of the run time. tests/acceptance
+    # covers them.
+    has_policies = False
 
     def start(self, **options):
         return super().start(resync_seconds=RESYNC_SECONDS, **options)
@@ -60,32 +65,40 @@ def _group_in(membership):
 
 
 class Player:
-    """`play` takes a step. `on_write` is called after each write to lldap."""
+    """Plays a history on the operator, with one method for each kind of step.
+
+    The callback `on_write` runs after each of the operator's writes to lldap.
+    """
 
     def __init__(self, settings):
         self._delay = settings["deletion_delay"]
         rules = {"deletion_delay_seconds": self._delay} if self._delay else {}
         rules |= {"recycle_bin_seconds": BIN_SECONDS} if settings["recycle_bin"] else {}
         rules |= {"whole_seconds": settings["dates"] == "seconds"}
-        rules |= {"require_attribute_schema": False}  # test_schemas.py plays those objects.
+        # Histories have no LldapAttributeSchemas, because test_schemas.py covers them.
+        rules |= {"require_attribute_schema": False}
         self.bed = HistoryBed(
             installed=True, seed=settings["seed"], adoption=Adoption(settings["adoption"]), **rules
         )
         self.directory = Directory(self.bed)
         self.directory.make_attribute("phone")
         self.directory.make_attribute("room", group=True)
-        self.other_groups = set()  # the uuids of groups that the model does not know
+        # The uuids of temporary groups that the model does not know.
+        self.other_groups = set()
         self.on_write = self.after_retries = lambda: None
-        self.called = {name: name for name in GROUPS + BUILT_IN}  # the names in lldap
+        # Each group's current name in lldap, by its name in the model.
+        self.called = {name: name for name in GROUPS + BUILT_IN}
         self._places = State(settings)
         self._home = self._places.home
         self._second = self._backup = None
-        self.keys = 1  # how many lldap has had
+        # The number of server keys that lldap has had so far.
+        self.keys = 1
         self.names = {name: f"default--{name.replace('_', '-')}" for name in BUILT_IN}
         self._denied = {}
         self._operator_down = self._lldap_down = self._needs_resync = False
         self._has_exact_members = self._has_retained = self._has_written = False
-        self._crash_in = self._lose_in = 0  # writes
+        # The number of writes that remain until the operator crashes or lldap goes down.
+        self._crash_in = self._lose_in = 0
         pace = random.Random(settings["seed"]).choice([None, 1])
         self.bed.api.garbage_collector.writes_per_step = pace
         self.bed.lldap.hooks.append(self._on_lldap_call)
@@ -98,7 +111,8 @@ class Player:
         verb, *arguments = with_defaults(step)
         getattr(self, verb)(*arguments)
         self._has_exact_members |= "exactMembers" in str(step)
-        # Whom a deletion leaves behind in such a group is found by the next resync.
+        # If a deletion leaves a member behind in a group with `exactMembers`, the operator finds
+        # that member only at the next resync.
         self._has_retained = verb in RETAINING or (self._has_retained and verb != "settle")
         self._needs_resync |= self._has_exact_members and self._has_retained
         if self._operator_down:
@@ -112,7 +126,7 @@ class Player:
         return kind_of(name), self.names[name], self._home(name)
 
     def _spelled(self, name, spec):
-        """People name each group as it is called at that time."""
+        """Convert a spec of the model into a real spec, with each group's current name in lldap."""
         lists = [key for key in ("groups", "includeGroups") if spec.get(key)]
         spec = spec | {key: [self.called[group] for group in spec[key]] for key in lists}
         if "attribute" in spec:
@@ -133,7 +147,10 @@ class Player:
         self.bed.apply(kind, called, identity | self._spelled(name, spec), namespace)
 
     def _manifest(self, name):
-        """Return what applies the object's manifest as it is now, under its name at that time."""
+        """Capture the object's manifest, and return a function that applies it again.
+
+        The function uses the name and namespace that the object has when the function is called.
+        """
         obj = self.bed.get(*self.address(name))
         kept = {k: v for k, v in obj["metadata"].get("annotations", {}).items() if k == RESET}
 
@@ -156,7 +173,10 @@ class Player:
         self.bed.annotate(kind, called, RESET, None, namespace)
 
     def rest(self, name, annotation):
-        """A dry run may have let a deleted object go by now."""
+        """Set the annotation "paused" or "dry-run", or remove both if `annotation` is empty.
+
+        Do nothing if the object is gone, because a deletion can finish during a dry-run.
+        """
         kind, called, namespace = self.address(name)
         for each in ("paused", "dry-run") if self.bed.exists(kind, called, namespace) else ():
             self.bed.annotate(kind, called, each, "true" if each == annotation else None, namespace)
@@ -165,7 +185,7 @@ class Player:
         self.bed.delete(*self.address(name), cascade=cascade)
 
     def delete_all(self, namespace, cascade):
-        """`kubectl delete lldap --all`, but for the objects of built-in groups."""
+        """Delete the namespace's users, groups and memberships, except for the built-in groups."""
         for kind in ("LldapGroup", "LldapMembership", "LldapUser"):
             for name in self.bed.names(kind, namespace):
                 if not name.startswith("default--"):
@@ -178,7 +198,11 @@ class Player:
         backups.force_delete(self.bed, *self.address(name))
 
     def rename_object(self, name, cascade):
-        """With a deletion delay, the old object of an account or group is pruned well before."""
+        """Replace the object with a copy under a new name.
+
+        If deleting the old object starts a deletion delay, apply the copy shortly before the delay
+        ends. Otherwise apply the copy first.
+        """
         old, apply = self.address(name), self._manifest(name)
         obj = self.bed.get(*old)
         self.names[name] += "x"
@@ -194,7 +218,7 @@ class Player:
             self.bed.delete(*old, cascade=cascade)
 
     def revert(self, name):
-        """A manifest is removed from Git, and is back before the deletion delay is over."""
+        """Delete the object, and apply its manifest again before the deletion delay is over."""
         apply = self._manifest(name)
         self.delete(name, "background")
         self.bed.run(self._delay - 5, step=self._delay - 5)
@@ -202,7 +226,10 @@ class Player:
         self.bed.settle()
 
     def rename_group(self, group, how):
-        """If the name is reused, a third namespace has a group of the old name for a while."""
+        """Rename the group in lldap by editing `spec.displayName`.
+
+        With "name reused", an LldapGroup in a third namespace then takes the old name for a while.
+        """
         bed, old = self.bed, self.called[group]
         if how.startswith("onto"):
             self._delete_namesake(f"{old}x", self._home(group), is_gone=how.endswith("deleted"))
@@ -218,7 +245,10 @@ class Player:
             bed.run(self._delay + 5, step=self._delay + 5)
 
     def _delete_namesake(self, called, namespace, *, is_gone):
-        """Another group has had the name. Its deletion may come in the same commit."""
+        """Create and delete another LldapGroup with the name that a group is about to take.
+
+        With `is_gone`, wait until that deletion has finished.
+        """
         self.bed.apply("LldapGroup", f"namesake-{called}", {"displayName": called}, namespace)
         self.bed.settle()
         self.other_groups.add(self.directory.group_uuid(called))
@@ -257,7 +287,7 @@ class Player:
         )
 
     def _is_view(self, obj):
-        """Whether it is a membership that the operator made."""
+        """Return whether the object is an LldapMembership that the operator generated."""
         written = obj["metadata"]["name"] in self.names.values()
         return obj.get("kind") == "LldapMembership" and not written
 
@@ -282,9 +312,9 @@ class Player:
             self.bed.delete("Secret", name, self._home(name))
 
     def uninstall(self):
-        """Delete the CRDs, and let the operator work. An lldap that is down stays so.
+        """Delete the CRDs, let the operator run, and return the names of the remaining objects.
 
-        Returns the objects that are left, but for paused ones.
+        Paused objects are not returned. If lldap is down, it stays down.
         """
         bed = self.bed
         self._start()
@@ -301,9 +331,13 @@ class Player:
         ]
 
     def deny(self, group, code):
-        """A webhook answers so to the operator's new memberships in the group; 0 admits them."""
+        """Make a simulated admission webhook reject new generated LldapMemberships for the group.
+
+        `code` is the HTTP status of the rejection. With 0, the webhook admits them again.
+        """
         self._denied[group] = code
-        self._needs_resync = True  # No event tells of a new policy.
+        # The operator gets no event when an admission policy changes.
+        self._needs_resync = True
 
     # --- what people do in a second cluster with the same lldap --------------------------------
 
@@ -322,7 +356,7 @@ class Player:
         second.user(OUTSIDER, "team-b", groups=groups)
 
     def claim_in_second_cluster(self, name):
-        """The same manifest is applied there, says Conflict and is deleted again."""
+        """Apply the same manifest in the second cluster, expect Conflict, and delete it again."""
         second, address = self._second_cluster(), self.address(name)
         kind, called, namespace = address
         spec = self.bed.get(*address)["spec"] | {"deletionPolicy": "Delete"}
@@ -358,16 +392,17 @@ class Player:
         self._needs_resync |= self._lacks_dates()
 
     def _lacks_dates(self):
-        """Then only a resync notices another password."""
+        """Return whether lldap reports no dates, so that only a resync finds a changed password."""
         return accounts.without_dates in self.bed.lldap.hooks
 
     def change_key(self):
         self.bed.lldap.change_key()
         self.keys += 1
-        self._needs_resync = True  # A poll does not show it.
+        # Polling lldap does not reveal a changed server key.
+        self._needs_resync = True
 
     def upgrade_lldap(self):
-        """lldap 0.6.3 gives every account the time of the upgrade as its dates."""
+        """Simulate an upgrade to lldap 0.6.3, which resets every account's dates to now."""
         self.bed.lldap.hooks.remove(accounts.without_dates)
         with self.bed.lldap.database() as store:
             dates = dict.fromkeys(("modified_date", "password_modified_date"), store.now())
@@ -387,10 +422,10 @@ class Player:
             there = {"kubernetes-grants"} & users.row(user).attributes.keys()
             store.update(users, user, columns={}, remove=list(there), insert={})
 
-    # --- time and trouble ----------------------------------------------------------------------
+    # --- time, outages and crashes -------------------------------------------------------------
 
     def new_year(self):
-        """The resync that is due comes before midnight."""
+        """Advance the clock to the next year. A running operator resyncs before midnight."""
         clock = self.bed.clock
         midnight = datetime.datetime(clock.now().year + 1, 1, 1, tzinfo=datetime.UTC)
         clock.advance((midnight - clock.now()).total_seconds() - 100)
@@ -405,7 +440,7 @@ class Player:
         self._lldap_down = True
 
     def crash_at_write(self, count):
-        """The operator dies when that write, to either server, has taken effect."""
+        """Crash the operator right after its next `count` writes to lldap or the API server."""
         self._start()
         self._crash_in = count
         with suppress(Crash):
@@ -413,20 +448,23 @@ class Player:
         self._crash_in, self._operator_down = 0, True
 
     def lose_lldap_at_write(self, count):
-        """That write takes effect, its answer is lost, and lldap stays away."""
+        """Take lldap down at the operator's write number `count`, counted from now.
+
+        That write takes effect, but its response is lost.
+        """
         self._start()
         self._lose_in = count
         self.bed.settle()
         self._lose_in, self._lldap_down = 0, True
 
     def reconcile(self, count):
-        """The operator has time for so many objects."""
+        """Let the operator reconcile at most `count` objects."""
         self._start()
         for _ in range(count if self.bed.operator.gate.probed else 0):
             self.bed.operator.pool.try_step()
 
     def settle(self):
-        """All is up again, and has time."""
+        """End all outages, and give the operator time to finish its work."""
         bed = self.bed
         self._start()
         self._lldap_down = False
@@ -443,7 +481,11 @@ class Player:
                 bed.admin.post("/api/v1/namespaces", {"metadata": {"name": name}})
 
     def _wait(self, waits, operators):
-        """A late write may begin another minute of grace, which exactMembers notes a wait later."""
+        """Advance the clock by each of `waits`, and wait longer if the operator wrote late.
+
+        A late write may start another one-minute grace period. A group with `exactMembers` notices
+        the write only one wait later.
+        """
         wrote = [self._advance(seconds, operators) for seconds in waits]
         if wrote[-1] or (wrote[-2] and self._has_exact_members):
             for seconds in WAITS[-1 - (wrote[-1] and self._has_exact_members) :]:
@@ -456,7 +498,7 @@ class Player:
         return self._has_written
 
     def _start(self):
-        """The operator runs, and has heard of all that people did."""
+        """Start the operator if it is down, and deliver pending events without reconciling."""
         if self._operator_down:
             self._operator_down = False
             self.bed.start()

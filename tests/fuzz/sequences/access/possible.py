@@ -1,4 +1,7 @@
-"""Which steps a history may take: those that make sense, and whose outcome the manual fixes."""
+"""Decides which steps a history may take next.
+
+A step must make sense in the current state, and the manual must define its outcome.
+"""
 
 from tests.fuzz.sequences.access.state import (
     BUILT_IN,
@@ -16,7 +19,8 @@ from tests.fuzz.sequences.access.state import (
 OUTAGES = ("stop_operator", "stop_lldap")
 LLDAP_OUTAGES = ("stop_lldap", "lose_lldap_at_write")
 INTERRUPTIONS = ("crash_at_write", "lose_lldap_at_write", "reconcile")
-# These let the operator work between their parts, so nothing may be left to do before them.
+# The operator runs in the middle of these steps. They must come first in a round, so that no work
+# from earlier steps is pending.
 BEGIN_A_ROUND = (
     "rename_object",
     "rename_group",
@@ -38,7 +42,7 @@ END_A_ROUND = {
 
 
 def is_possible(model, step, earlier):
-    """Whether a step can be taken after those `earlier` ones since the last `settle`."""
+    """Return whether `step` may follow `earlier`, the steps since the last `settle`."""
     verbs = {each[0] for each in earlier}
     if step == ["settle"]:
         return True
@@ -52,7 +56,7 @@ def is_possible(model, step, earlier):
 
 
 def _needs_terminating_namespace(model, step):
-    """Kubernetes creates nothing in a namespace whose deletion waits for an object."""
+    """Return whether the step would create an object or Secret in a terminating namespace."""
     match step:
         case ["create" | "write_secret", name, *_]:
             return model.home(name) in model.terminating
@@ -62,7 +66,10 @@ def _needs_terminating_namespace(model, step):
 
 
 def _erases_all_copies(verbs):
-    """An object with Retain goes while lldap is down, and its status with it."""
+    """Return whether these steps could erase both the record of grants and its copy in a status.
+
+    An object with Retain can be deleted while lldap is down, and its status is then lost too.
+    """
     deletes = verbs & {"delete", "delete_all", "delete_namespace"}
     return "erase_grants" in verbs and deletes and verbs & set(LLDAP_OUTAGES)
 
@@ -110,14 +117,18 @@ def _fits(model, step, verbs):  # noqa: C901, PLR0911, PLR0912  a table
             is_free = is_visible(name) and not entries[name].origin and name not in objects
             trusted = model.settings["adoption"] == "Always"
             return is_free and _can_move(model, name) and (trusted or not _is_linked(model, name))
-        case ["restore", _]:  # With record, status and memory all gone, nobody can know.
+        # A restore loses the statuses and the operator's memory. If the record of grants is erased
+        # too, the operator cannot know which memberships it granted.
+        case ["restore", _]:
             unfinished = any(each.deleted or each.wants_reset for each in objects.values())
-            # Until its object is back, includeGroups treats an account as one without an owner.
+            # Until its LldapUser is restored, `includeGroups` treats an account as unowned, and
+            # does not wait for the password to be replaced.
             unfinished |= any(map(model.awaits_password, USERS))
             return "erase_grants" not in verbs and not unfinished
         case ["erase_grants", user]:
             return is_active(user) and not verbs & {"force_delete", "restore", *INTERRUPTIONS}
-        case ["deny", *_]:  # The operator may have asked admission while lldap was down.
+        # While lldap was down, the generated LldapMembership may already have passed admission.
+        case ["deny", *_]:
             return not verbs & set(LLDAP_OUTAGES)
         case ["reset_password", user]:
             return is_served(user)
@@ -149,14 +160,18 @@ def _fits(model, step, verbs):  # noqa: C901, PLR0911, PLR0912  a table
 
 
 def _keeps_all_while_deleted(model, name):
-    """An adopted account without a policy stays out of the bin, and gives its groups back."""
+    """Return whether the entry keeps its memberships if its object is deleted and applied again.
+
+    An adopted account without a `deletionPolicy` does not go to the recycle bin, and leaves the
+    groups from `spec.groups`.
+    """
     obj, is_adopted = model.objects[name], model.entries[name].origin == "adopted"
     gives_back = name in USERS and is_adopted and not obj.spec.get("deletionPolicy")
     return not (obj.misnamed or gives_back)
 
 
 def _is_guarded(model, name, reasons=None):
-    """Whether the account is in a built-in group that may protect it from its own object."""
+    """Return whether the account is in a built-in group that may protect it from its LldapUser."""
     if name not in USERS or model.is_trusted(name):
         return False
     by_hand = any(HAND in (reasons or model.reasons)[name, group] for group in BUILT_IN)
@@ -164,7 +179,11 @@ def _is_guarded(model, name, reasons=None):
 
 
 def _gives_a_protected_account_a_new_object(model, step):
-    """Such an object says ProtectedAccount and owns nothing, which the model does not play."""
+    """Return whether the step could pair a protected account with a new LldapUser.
+
+    That LldapUser would report ProtectedAccount and own nothing. The model does not cover this
+    case.
+    """
     match step:
         case ["restore", _]:
             return any(_is_guarded(model, user) for user in USERS)
@@ -178,7 +197,8 @@ def _gives_a_protected_account_a_new_object(model, step):
 def _is_linked(model, name, reasons=None):
     entry = model.entries.get(name)
     if name in GROUPS and entry and entry.owned_by and OUTSIDER in model.entries:
-        return True  # Its object may have included that user, whom the model does not follow.
+        # The group may have included the second cluster's user, which the model does not track.
+        return True
     return any(why and name in pair for pair, why in (reasons or model.reasons).items())
 
 
@@ -187,14 +207,22 @@ def _has_twin(model, name):
 
 
 def _can_move(model, name):
-    """The model keeps a membership in the namespace of its user."""
+    """Return whether the object can move to the other namespace.
+
+    The model assumes that an LldapMembership is in its user's namespace, so a user with
+    LldapMemberships cannot move.
+    """
     if model.protectors(name) or any(each.startswith(f"{name}-") for each in model.objects):
         return False
     return not any(why & {LOST, RETAINED} for pair, why in model.reasons.items() if pair[0] == name)
 
 
 def _can_take_back(model):
-    """Whether every object works, and may have what the backup of lldap holds under its name."""
+    """Return whether the model can predict the result of restoring lldap's backup.
+
+    No object may be paused, in dry-run or being deleted. Each object must also be allowed to adopt
+    the entry that the backup has under its name.
+    """
     entries, reasons, _ = model.backup
     if any(each.resting or each.deleted for each in model.objects.values()):
         return False
@@ -208,7 +236,11 @@ def _can_take_back(model):
 
 
 def _is_permitted(model, name, spec):
-    """Histories avoid NotAdopted, and twins whose order would decide the outcome."""
+    """Return whether a history may give the object this spec.
+
+    Histories avoid objects that would report NotAdopted. They also avoid two LldapMemberships for
+    the same user and group if the order of their reconciles would decide the outcome.
+    """
     if name not in USERS + GROUPS + BUILT_IN:
         retains = spec.get("deletionPolicy") == "Retain"
         others = [o for o in model.memberships(*pair_of(name)) if o is not model.objects.get(name)]

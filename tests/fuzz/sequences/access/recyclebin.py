@@ -1,4 +1,4 @@
-"""What becomes of accounts and groups in the recycle bin, by docs/guides/recycle-bin.md."""
+"""The model's rules for the recycle bin, as described in docs/guides/recycle-bin.md."""
 
 from tests.fuzz.sequences.access.passwords import PasswordPromises
 from tests.fuzz.sequences.access.state import BUILT_IN, HAND, INCLUDED, LOST, RETAINED, SPEC, USERS
@@ -6,7 +6,10 @@ from tests.fuzz.sequences.access.state import BUILT_IN, HAND, INCLUDED, LOST, RE
 
 class RecycleBinRules(PasswordPromises):
     def move_to_bin(self, name):
-        """The entry gives no access. What no manifest would bring back is remembered."""
+        """Move an account or group to the recycle bin, and remove all its memberships.
+
+        Memberships that no manifest would bring back are remembered for a restore.
+        """
         entry = self.entries[name]
         entry.binned = self.year
         for (user, group), why in self.reasons.items():
@@ -20,7 +23,11 @@ class RecycleBinRules(PasswordPromises):
             self.lock_out(name)
 
     def restore_from_bin(self, name):
-        """A membership comes back with the second of its two ends."""
+        """Take an account or group out of the recycle bin.
+
+        A remembered membership comes back only when both its user and its group are out of the
+        recycle bin.
+        """
         self.entries[name].binned, self.entries[name].is_found_late = 0, False
         self.end_remembered_reasons()
         for (user, group), why in self.remembered.items():
@@ -31,7 +38,7 @@ class RecycleBinRules(PasswordPromises):
                 why.clear()
 
     def end_remembered_reasons(self):
-        """They end as they would have without the deletion."""
+        """Forget the remembered grants that would have ended even without the deletion."""
         for (user, group), why in self.remembered.items():
             person = self.acting(user)
             is_refused = self.acting(group) and not self.allows(group, user)
@@ -41,7 +48,11 @@ class RecycleBinRules(PasswordPromises):
                 why.discard(SPEC)
 
     def empty_bin(self):
-        """A year is longer than the bin keeps anything. An old time alone deletes nothing."""
+        """Delete the entries that went into the recycle bin in an earlier year.
+
+        A year is longer than the retention time. If an entry was already overdue when the operator
+        first saw it, its retention time starts again instead.
+        """
         for name, entry in list(self.entries.items()):
             is_claimed = name in self.objects and self.objects[name].resting == "paused"
             if not 0 < entry.binned < self.year or is_claimed:
@@ -52,7 +63,7 @@ class RecycleBinRules(PasswordPromises):
                 self.delete_entry(name)
 
     def find_overdue(self, names):
-        """The operator sees these entries for the first time."""
+        """Record which of these entries are already overdue when the operator first sees them."""
         for entry in map(self.entries.get, names):
             entry.is_found_late = 0 < entry.binned < self.year
 

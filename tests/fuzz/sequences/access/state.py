@@ -1,6 +1,8 @@
-"""What the model knows of objects, lldap and Secrets. It imports nothing of the product.
+"""The model's state: Kubernetes objects, lldap accounts and groups, and Secrets.
 
-An object is known by what it is for: "ann", "red", and the memberships "ann-red" and "ann-red-2".
+The model imports nothing from the product, so that it cannot share the product's bugs. Objects have
+short names: the LldapUser "ann", the LldapGroup "red", and the LldapMemberships "ann-red" and
+"ann-red-2".
 """
 
 import pickle
@@ -11,33 +13,53 @@ from itertools import product
 USERS = ("ann", "bob", "cyd")
 GROUPS = ("red", "green", "blue")
 BUILT_IN = ("lldap_admin", "lldap_strict_readonly")
-VALUES = ("1", "2")  # of the attribute, which is phone for a user and room for a group
-OUTSIDER = "dan"  # The user of the second cluster.
+# The values of the custom attribute, which is `phone` for users and `room` for groups.
+VALUES = ("1", "2")
+# The user that a second cluster manages in the same lldap.
+OUTSIDER = "dan"
 OWN_NAMESPACE = "lldap-system"
 ENFORCING = ("Manage", "Generate")
-# Why somebody is in a group. LOST is a membership that went without its finalizer.
+# The causes for which a user is in a group: added in lldap (HAND), `spec.groups` (SPEC), an
+# explicit LldapMembership (WRITTEN), an LldapMembership that was force-deleted (LOST), and
+# `includeGroups` (INCLUDED).
 HAND, SPEC, WRITTEN, LOST, INCLUDED = "hand", "spec", "written", "lost", "included"
-RETAINED = "retained"  # It is like HAND, but ends with allowedNamespaces.
+# The member was left behind, for example by an LldapMembership with Retain. Unlike HAND, this cause
+# ends when the group no longer allows the user's namespace.
+RETAINED = "retained"
 NAMED = frozenset({SPEC, WRITTEN, LOST})
 
 
 @dataclass
 class Object:
+    """An LldapUser, LldapGroup or LldapMembership in the model."""
+
     spec: dict
     uid: int = 0
-    resting: str = ""  # "paused" or "dry-run"
+    # The annotation that suspends the object: "paused", "dry-run", or empty for neither.
+    resting: str = ""
     deleted: bool = False
-    is_gone: bool = False  # as observed. A deletion that changes nothing waits for no outage.
-    owns: bool = False  # its account or group
-    is_new: bool = True  # the operator has not worked on it yet
+    # Whether the object was seen to be gone from the API server. A deletion that changes nothing in
+    # lldap can finish during an outage.
+    is_gone: bool = False
+    # Whether the object owns its account or group in lldap.
+    owns: bool = False
+    # Whether the operator has yet to reconcile the object.
+    is_new: bool = True
     has_finalizer: bool = False
-    wants_reset: bool = False  # reset-password-at has a value that was not acted on
-    ignores_reset: bool = False  # its last value could not be acted on
-    has_spared: bool = False  # its member from exactMembers, as its status says
-    admitted: set = field(default_factory=set)  # names of spec.groups, at some time
-    outdated: set = field(default_factory=set)  # groups that were revoked while it rested
-    respelled: set = field(default_factory=set)  # groups whose new name has had no effect yet
-    misnamed: Counter = field(default_factory=Counter)  # renamings since it named each group
+    # Whether the annotation reset-password-at requests a reset that is still to be done.
+    wants_reset: bool = False
+    # Whether the last requested reset could not be done, for example because of the policy.
+    ignores_reset: bool = False
+    # Whether this LldapMembership's status shows that it protected its user from `exactMembers`.
+    has_spared: bool = False
+    # The groups in `spec.groups` whose generated LldapMembership has passed admission.
+    admitted: set = field(default_factory=set)
+    # The groups that the user lost while this object was paused or in dry-run.
+    outdated: set = field(default_factory=set)
+    # The renamed groups whose new name was written into the spec since the last reconcile.
+    respelled: set = field(default_factory=set)
+    # For each group in the spec, how often the group was renamed since the spec named it.
+    misnamed: Counter = field(default_factory=Counter)
 
 
 @dataclass
@@ -45,54 +67,89 @@ class Entry:
     """An account or group in lldap."""
 
     uuid: int
-    origin: str = ""  # "created" or "adopted" while lldap names an owner
-    left_by: tuple = ()  # the namespace that retained it, and its origin there
+    # "created" or "adopted" while the entry has an owner, and otherwise empty.
+    origin: str = ""
+    # The namespace of the deleted object that left the entry behind, and the `origin` back then.
+    left_by: tuple = ()
     disabled: bool = False
-    password: str | None = None  # It has to stay. Without one, the operator may set any.
-    follows: tuple = ()  # what made the Secret's password its password in this round
-    has_lost_key: bool = False  # and no date in lldap or in a status shows a later password
-    is_managed: bool = False  # so a later date may be that of the operator's own repair
-    lacks_password: str = ""  # "never set" or "revoked"
-    had_password: bool = False  # and the operator can know it
-    is_half_locked: bool = False  # its password record may already name a lock-out
-    is_undated: bool = False  # lldap had no dates at its last lock-out
-    trusted_by: int = 0  # the uid of the object that created it or last dealt with its password
-    foreign: bool = False  # it came from another namespace without a hand-over
-    binned: int = 0  # the year in which it went into the recycle bin
-    is_found_late: bool = False  # the operator first saw it there when its time was over
-    owned_by: int = 0  # the uid of its last object
+    # The password that the account must keep. None means that the operator may set any password.
+    password: str | None = None
+    # The password policy, the Secret's name and `State.edits` at the time when the account had to
+    # get its Secret's password. Empty if that has not happened in this round.
+    follows: tuple = ()
+    # Whether lldap's server key has changed, and no date in lldap or in a status shows that the
+    # password was set after that.
+    has_lost_key: bool = False
+    # Whether the operator enforces the password. A later password date may then stem from the
+    # operator's own repair.
+    is_managed: bool = False
+    # Why the account has no password: "never set" or "revoked". Otherwise empty.
+    lacks_password: str = ""
+    # Whether the account has had a password, as far as the operator can know.
+    had_password: bool = False
+    # Whether a lock-out was interrupted, so that the password record may already show it.
+    is_half_locked: bool = False
+    # Whether lldap reported no password dates at the account's last lock-out.
+    is_undated: bool = False
+    # The uid of the object that created the account, or that last replaced its password.
+    trusted_by: int = 0
+    # Whether the entry was adopted from another namespace without a hand-over.
+    foreign: bool = False
+    # The year in which the entry went into the recycle bin, or 0 if it is not in the recycle bin.
+    binned: int = 0
+    # Whether the entry's time in the recycle bin was already over when the operator first saw it.
+    is_found_late: bool = False
+    # The uid of the last object that owned the entry.
+    owned_by: int = 0
     attribute: str | None = None
-    is_declared: bool = False  # the attribute, by the status or by the recycle bin
+    # Whether a status or the recycle bin records that the operator set the custom attribute.
+    is_declared: bool = False
 
 
 def pair_of(membership):
-    """The user and the group that a membership's name stands for."""
+    """Return the user and the group in a membership's name, such as "ann-red-2"."""
     return tuple(membership.split("-")[:2])
 
 
 class State:
+    """The model's data, with the queries that its rules share."""
+
     def __init__(self, settings):
         self.settings = settings
         self.year = 2030
         self.objects = {name: Object({}, owns=True) for name in BUILT_IN}
         self.entries = {name: Entry(0, "adopted") for name in BUILT_IN}
         self.reasons = {pair: set() for pair in product(USERS, GROUPS + BUILT_IN)}
-        self.remembered = {pair: set() for pair in self.reasons}  # by the recycle bin
-        self.moved = set()  # users and groups that are not in their first namespace
-        self.inherited = set()  # (user, group), granted in the namespace that the user has left
-        self.dates = settings["dates"]  # of lldap: "exact", whole "seconds" or "none"
-        self.secrets = {}  # name → password, or None until it is observed
-        self.written = set()  # Secrets that people made
-        self.edits = 0  # how often people have changed a Secret
-        self.void = set()  # passwords that the operator must not generate again
-        self.released = set()  # generated Secrets that a change of policy has left to people
+        # The causes of memberships that the recycle bin remembers for a restore.
+        self.remembered = {pair: set() for pair in self.reasons}
+        # The users and groups that are no longer in their original namespace.
+        self.moved = set()
+        # The (user, group) pairs that were granted in a namespace that the user has since left.
+        self.inherited = set()
+        # The precision of lldap's password dates: "exact", whole "seconds", or "none" for no dates.
+        self.dates = settings["dates"]
+        # The password in each Secret, by name. None means that the value has not been observed yet.
+        self.secrets = {}
+        # The Secrets that people created, as opposed to generated Secrets.
+        self.written = set()
+        # The number of times that people have written or deleted a Secret.
+        self.edits = 0
+        # Revoked or reset passwords, which the operator must not use as generated passwords again.
+        self.void = set()
+        # Generated Secrets that the operator no longer manages, as after a change of the policy.
+        self.released = set()
         self.denied = set()
-        self.terminating = set()  # namespaces
-        self.open = {}  # what the manual leaves open, and whether it is so in this outcome
+        # The namespaces that are being deleted.
+        self.terminating = set()
+        # Each outcome that the manual leaves open, and whether this copy of the model assumes it.
+        self.open = {}
         self.numbers = 0
 
     def copy(self):
-        """Pickling is several times as fast as deepcopy, and each step copies the model."""
+        """Return a deep copy of the model.
+
+        Each step copies the model, and pickling is several times as fast as `deepcopy`.
+        """
         return pickle.loads(pickle.dumps(self))
 
     def new_number(self):
@@ -101,7 +158,7 @@ class State:
         return self.numbers
 
     def home(self, name):
-        """The namespace of an object or Secret."""
+        """Return the namespace of an object or Secret."""
         if name in BUILT_IN:
             return OWN_NAMESPACE
         subject = name.partition("-")[0]
@@ -115,7 +172,10 @@ class State:
         return [self.objects[name] for name in names if name in self.objects]
 
     def either(self, fact):
-        """The manual allows both. The comparison settles the model once for each answer."""
+        """Return whether this copy of the model assumes `fact`, which the manual leaves open.
+
+        The comparison runs the model once with False and once with True, and accepts both results.
+        """
         return self.open.setdefault(fact, False)
 
     def owner(self, name):
@@ -123,6 +183,7 @@ class State:
         return found if found and found.owns else None
 
     def acting(self, name):
+        """Return the object if it owns its entry and is neither paused nor in dry-run."""
         found = self.owner(name)
         return found if found and not found.resting else None
 
@@ -150,11 +211,11 @@ class State:
         return bool(self.owner(group) and self.objects[group].spec.get("exactMembers"))
 
     def is_trusted(self, name):
-        """Whether its object may adopt and change anything."""
+        """Return whether the object may adopt and change even privileged accounts and groups."""
         return self.settings["adoption"] == "Always" or self.home(name) == OWN_NAMESPACE
 
     def protectors(self, name):
-        """The built-in groups that keep an account's object from changing the account."""
+        """Return the built-in groups whose membership protects the account from its LldapUser."""
         if name not in USERS or self.is_trusted(name):
             return []
         return [group for group in BUILT_IN if self._protects(group, name)]
