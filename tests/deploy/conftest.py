@@ -1,3 +1,5 @@
+"""Provides the real API server that the tests of this folder share."""
+
 import pytest
 
 from tests.support.cluster import new_cluster
@@ -5,6 +7,6 @@ from tests.support.cluster import new_cluster
 
 @pytest.fixture(scope="package")
 def cluster():
-    """An API server of this folder's own; what one module installs the next one finds."""
+    """Start one API server for this folder. Installed objects remain for later test modules."""
     with new_cluster() as plane:
         yield plane

@@ -13,7 +13,7 @@ components: [DEPLOY/components/secure-metrics]
 
 
 def operator_of(manifests):
-    """The operator's Deployment, beside which there may be an lldap."""
+    """Return the operator's Deployment. The manifests may also contain lldap's Deployment."""
     return next(
         each
         for each in manifests
@@ -22,7 +22,7 @@ def operator_of(manifests):
 
 
 def settings_of(manifests):
-    """The environment that the operator gets, but for what a Pod says of itself."""
+    """Return the operator's environment variables. Values from the downward API are empty."""
     (container,) = operator_of(manifests)["spec"]["template"]["spec"]["containers"]
     (source,) = container["envFrom"]
     settings = dict(one(manifests, "ConfigMap", source["configMapRef"]["name"])["data"])
@@ -37,7 +37,10 @@ OF_HELM = {"checksum/config"} | {
 
 
 def comparable(manifests):
-    """Without what Helm and Kustomize each do in their own way: labels, and the settings' hash."""
+    """Return the manifests by identity, without the parts in which Helm and Kustomize differ.
+
+    These parts are some standard labels, the checksum annotation and the ConfigMap's hash suffix.
+    """
     text = re.sub(r"(lldap-operator-config)-\w+", r"\1", json.dumps(manifests))
     objects = json.loads(text, object_hook=lambda o: {k: o[k] for k in o.keys() - OF_HELM})
     for each in objects:

@@ -1,4 +1,4 @@
-"""An operator that runs with the rights of an installed service account."""
+"""Runs an operator process with the permissions of an installed service account."""
 
 from tests.support.live import Replica, new_lldap, running
 
@@ -6,9 +6,9 @@ HOME, SECOND = "lldap-operator", "lldap-operator-team"
 
 
 def serve(stack, cluster, account, folder, **environ):
-    """An operator at work for an lldap of its own, until the stack ends.
+    """Start an operator and a new lldap, and return both. They stop when `stack` closes.
 
-    `environ` goes before what is set here.
+    Variables in `environ` override the defaults that this function sets.
     """
     lldap = new_lldap()
     url = stack.enter_context(lldap.door())

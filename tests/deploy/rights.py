@@ -1,4 +1,4 @@
-"""The rights that the operator needs, and those that manifests give it."""
+"""Computes the RBAC permissions that the operator needs, and those that manifests grant."""
 
 from dataclasses import replace
 
@@ -16,7 +16,7 @@ def config(namespace, **environ):
 
 
 def granted(manifests):
-    """The rights that the bindings of `manifests` give to the operator's account."""
+    """Return the permissions that the bindings in `manifests` grant to the service account."""
     roles = {identity(each)[1:]: each for each in manifests}
     found = set()
     for binding in manifests:
@@ -33,7 +33,10 @@ def granted(manifests):
 
 
 def _normalized(right):
-    """A Role reads its own namespace, and a ClusterRole those that it names."""
+    """Express a permission on a Namespace object in one form, so that two can be compared.
+
+    A Role covers the namespace that it is in. A ClusterRole lists namespaces in `resourceNames`.
+    """
     if right.resource != "namespaces":
         return right
     return replace(right, namespace="", name=right.name or right.namespace)
@@ -50,7 +53,7 @@ def _expanded(rules, namespace):
 
 
 def asked(config):
-    """What the operator needs, and `doctor` in its Pod."""
+    """Return the permissions needed by the operator, and by `doctor` in the operator's Pod."""
     return set(map(_normalized, needed(config))) | {
         Permission("get", "admissionregistration.k8s.io", f"validatingadmission{end}", name=name)
         for end in ("policies", "policybindings")

@@ -1,4 +1,7 @@
-"""The policies that ask RBAC about the author, with real service accounts and the shipped Roles."""
+"""Tests the admission policies that check the RBAC permissions of the requesting user.
+
+The tests use real service accounts and the shipped Roles.
+"""
 
 from contextlib import ExitStack
 
@@ -37,7 +40,7 @@ RULES = {
         rule("admissionregistration.k8s.io", "validatingadmissionpolicybindings"),
     ],
     "group-editor": [rule(GROUP, "lldapgroups")],
-    # The API server brings the Roles of these two.
+    # The API server has built-in ClusterRoles for these two service accounts.
     "generic-garbage-collector": [],
     "namespace-controller": [],
 }
@@ -70,7 +73,7 @@ def clients(tmp_path_factory):
 
 @pytest.fixture
 def as_(clients):
-    """The API as each of the accounts sees it."""
+    """Yield an API client for each account, by the account's name."""
     yield clients
     for api in clients.values():
         api._session.close()
@@ -103,7 +106,7 @@ def patch(api, path, body):
     return api.call("PATCH", path, body, content_type=MERGE)
 
 
-def test_the_operator_creates_changes_and_deletes_its_own_secrets(as_):
+def test_operator_may_create_patch_and_delete_its_own_secrets(as_):
     owner = {"apiVersion": f"{GROUP}/v1alpha1", "kind": "LldapUser", "name": "a", "uid": "1"}
     path = create(as_["operator"], secret(ownerReferences=[owner]))
     assert patch(as_["operator"], path, CHANGE | {"metadata": {"ownerReferences": None}}).ok
@@ -115,7 +118,7 @@ def test_the_operator_creates_changes_and_deletes_its_own_secrets(as_):
     ("kind", "manager"),
     [("Opaque", None), ("Opaque", "lldap-operator"), (TYPE, None), (TYPE, "Helm")],
 )
-def test_the_operator_writes_no_other_secret(as_, kind, manager):
+def test_operator_may_not_write_secret_without_its_type_and_label(as_, kind, manager):
     operator, path = as_["operator"], create(as_["admin"], secret(kind, manager))
     relabel = {"metadata": {"labels": {LABEL: "lldap-operator"}}}
     assert_denied(operator.call("POST", SECRETS, secret(kind, manager)), "secrets", TYPE, LABEL)
@@ -125,13 +128,13 @@ def test_the_operator_writes_no_other_secret(as_, kind, manager):
 
 
 @pytest.mark.parametrize("who", ["admin", "gitops", "team-gitops", "installer"])
-def test_others_who_may_operate_write_any_secret(as_, who):
+def test_admin_gitops_and_installer_accounts_may_write_any_secret(as_, who):
     path = create(as_[who], secret("Opaque", None))
     assert patch(as_[who], path, CHANGE).ok
     assert as_[who].call("DELETE", path).ok
 
 
-def test_the_controllers_of_kubernetes_delete_any_secret(as_):
+def test_garbage_collector_and_namespace_controller_may_delete_any_secret(as_):
     first, second = (create(as_["admin"], secret("Opaque", None)) for _ in range(2))
     assert as_["generic-garbage-collector"].call("DELETE", first).ok
     assert as_["namespace-controller"].call("DELETE", SECRETS).ok
@@ -144,7 +147,7 @@ def group(**spec):
 
 
 @pytest.mark.parametrize("field", ["includeGroups", "allowedNamespaces"])
-def test_only_who_may_create_memberships_opens_a_group(as_, field):
+def test_group_access_fields_require_permission_to_create_memberships(as_, field):
     editor = as_["group-editor"]
 
     def edit(api, value):

@@ -1,4 +1,4 @@
-"""The operator in a namespace that others use too, on a real API server."""
+"""Tests the operator in a namespace that it shares with other workloads, on a real API server."""
 
 import logging
 from contextlib import ExitStack
@@ -40,7 +40,9 @@ def install(cluster, folder):
     return cluster.account(HOME, "lldap-operator")
 
 
-def test_it_revokes_and_deletes_and_leaves_the_namespace_as_it_is(cluster, tmp_path):
+def test_operator_in_shared_namespace_deletes_users_without_changing_the_namespace(
+    cluster, tmp_path
+):
     before = cluster.kubectl("get", "namespace", HOME, "--output=yaml").stdout
     account = install(cluster, tmp_path)
     with ExitStack() as stack, people(cluster, "team-a") as team:
@@ -56,7 +58,7 @@ def test_it_revokes_and_deletes_and_leaves_the_namespace_as_it_is(cluster, tmp_p
     assert cluster.kubectl("get", "namespace", HOME, "--output=yaml").stdout == before
 
 
-def test_rights_that_are_missing_for_deletions_are_logged_at_the_start(cluster, tmp_path, caplog):
+def test_operator_logs_missing_deletion_permissions_at_startup(cluster, tmp_path, caplog):
     account = install(cluster, tmp_path)
     for kind, path in (("role", "/rules/-1"), ("clusterrole", "/rules/-1/verbs/-1")):
         patch = f"--patch=[{{op: remove, path: {path}}}]"

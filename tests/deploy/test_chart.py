@@ -1,4 +1,4 @@
-"""The Helm chart: the same objects as the raw manifests, and what its values change."""
+"""Tests that the Helm chart matches the Kustomize folders, and that its values take effect."""
 
 import json
 import shutil
@@ -40,7 +40,7 @@ EVERYTHING = {
         ({"monitoring": {"tlsSecret": "lldap-operator-metrics"}}, [], ["secure-metrics"]),
     ],
 )
-def test_chart_and_raw_manifests_are_the_same_objects(tmp_path, values, folders, components):
+def test_chart_and_kustomize_render_equal_objects(tmp_path, values, folders, components):
     folders = ["crds", "policies", "user-roles", "operator", *folders]
     kustomization = {
         "resources": [f"DEPLOY/{name}" for name in folders],
@@ -49,20 +49,21 @@ def test_chart_and_raw_manifests_are_the_same_objects(tmp_path, values, folders,
     assert comparable(render(**values)) == comparable(overlay(tmp_path, json.dumps(kustomization)))
 
 
-def test_the_package_stands_alone_and_renders_the_same_each_time(tmp_path):
+def test_packaged_chart_renders_equal_objects_to_chart_folder(tmp_path):
     helm("lint", "--strict", CHART, values=EVERYTHING)
     helm("package", CHART, f"--destination={tmp_path}")
     package = tmp_path / f"lldap-operator-{VERSION}.tgz"
     assert render(chart=package, **EVERYTHING) == render(**EVERYTHING)
 
 
-def test_the_chart_has_no_symbolic_link_for_flux_to_drop_and_no_stale_copy():
+def test_chart_contains_no_symlinks_and_no_leftover_generated_files():
+    """Flux drops symbolic links, so the chart contains generated copies of the shared files."""
     assert not [path for path in CHART.parent.rglob("*") if path.is_symlink()]
     copies = {str(path.relative_to(ROOT)) for path in CHART.glob("files/**/*") if path.is_file()}
     assert copies == chart_files(ROOT, {}).keys()
 
 
-def test_a_copy_without_its_files_is_refused(tmp_path):
+def test_chart_fails_to_render_without_its_files_folder(tmp_path):
     copy = shutil.copytree(CHART, tmp_path / "chart", ignore=shutil.ignore_patterns("files"))
     with pytest.raises(HelmError, match="use the packaged chart"):
         render(chart=copy)
@@ -77,14 +78,14 @@ def test_a_copy_without_its_files_is_refused(tmp_path):
     ],
     ids=str,
 )
-def test_the_roles_grant_what_the_settings_need_and_no_more(values):
+def test_chart_roles_grant_exactly_the_permissions_that_settings_need(values):
     manifests = render("logins", "security", **values)
     assert granted(manifests) == asked(config("security", **one(manifests, "ConfigMap")["data"]))
     account = {"kind": "ServiceAccount", "name": "logins-lldap-operator", "namespace": "security"}
     assert all(each["subjects"] == [account] for each in manifests if "subjects" in each)
 
 
-def test_two_instances_in_one_namespace_share_no_object_and_no_pod():
+def test_two_releases_in_one_namespace_have_distinct_objects_and_pod_selectors():
     long = "x" * 52
     first, second = render(f"{long}1", **EVERYTHING), render(f"{long}2", **EVERYTHING, **SECOND)
     assert not set(map(identity, first)) & set(map(identity, second))
@@ -124,7 +125,7 @@ def pod_of(manifests):
     return one(manifests, "Deployment")["spec"]["template"]
 
 
-def test_the_usual_values_reach_the_pod():
+def test_image_scheduling_label_and_extra_values_appear_in_pod_template():
     manifests = render(**USUAL)
     pod = pod_of(manifests)
     (container,) = pod["spec"]["containers"]
@@ -141,14 +142,14 @@ def test_the_usual_values_reach_the_pod():
     assert pod["spec"]["volumes"][-1:] == USUAL["extraVolumes"]
 
 
-def test_values_that_are_left_empty_count_as_none():
+def test_null_values_render_like_their_empty_defaults():
     defaults = yaml.safe_load((CHART / "values.yaml").read_text())
     empty = {name: None for name, value in defaults.items() if not value}
     assert render(**empty, monitoring={"labels": None, "endpoint": None}) == render()
 
 
 @pytest.mark.parametrize(("source", "field"), [("configMap", "name"), ("secret", "secretName")])
-def test_a_private_ca_is_mounted_where_the_operator_looks(source, field):
+def test_private_ca_is_mounted_at_path_in_lldap_ca_file(source, field):
     manifests = render(lldap={"ca": {source: "home-ca", "key": "root.pem"}})
     pod = pod_of(manifests)["spec"]
     folder, _, file = settings_of(manifests)["LLDAP_CA_FILE"].rpartition("/")
@@ -157,7 +158,7 @@ def test_a_private_ca_is_mounted_where_the_operator_looks(source, field):
     assert {"name": name, source: {field: "home-ca", "items": items}} in pod["volumes"]
 
 
-def test_settings_become_text_and_restart_the_pods():
+def test_settings_are_rendered_as_strings_and_change_the_pod_template():
     settings = {
         "RESYNC_SECONDS": 1_000_000,
         "LLDAP_MAX_DELETIONS_PER_MINUTE": 0,
@@ -184,13 +185,13 @@ def test_settings_become_text_and_restart_the_pods():
         ({"monitoring": {"podMonitor": True, "serviceMonitor": True}}, "not both"),
     ],
 )
-def test_a_mistake_in_the_values_is_named(values, named):
+def test_invalid_chart_value_fails_with_error_naming_the_problem(values, named):
     with pytest.raises(HelmError, match=named):
         render(**values)
 
 
 @pytest.mark.envtest
-def test_crds_are_upgraded_with_the_chart_and_outlive_it(tmp_path):
+def test_crds_are_updated_by_helm_upgrade_and_kept_by_helm_uninstall(tmp_path):
     older = shutil.copytree(CHART, tmp_path / "chart")
     crd = older / "files" / "crds" / "lldapusers.yaml"
     crd.write_text(crd.read_text().replace("- llu\n", "- older\n"))

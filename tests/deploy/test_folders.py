@@ -1,4 +1,4 @@
-"""The folders of deploy/, as kubectl builds them without a network or a cluster."""
+"""Tests the manifests that Kustomize builds from the folders of deploy/, without a cluster."""
 
 import re
 
@@ -17,7 +17,7 @@ OPERATORS = ["operator", "operator-namespaced", "second-instance", "all-in-one"]
 NAMESPACED = {"Role", "RoleBinding", "ServiceAccount", "Deployment", "Service"}
 
 
-def test_the_folders_are_those_of_the_page():
+def test_deploy_readme_lists_every_folder_and_only_existing_folders():
     page = (DEPLOY / "README.md").read_text()
     named = set(re.findall(r"`([a-z/-]+)`", page))
     assert set(FOLDERS) <= named, "each folder has a row"
@@ -25,11 +25,12 @@ def test_the_folders_are_those_of_the_page():
 
 
 @pytest.mark.parametrize("folder", FOLDERS)
-def test_a_folder_builds_alone(folder):
+def test_each_deploy_folder_builds_without_duplicate_objects_or_secrets(folder):
     manifests = build(folder)
     assert len({identity(each) for each in manifests}) == len(manifests)
     assert "Secret" not in {each["kind"] for each in manifests}
-    # Deleted with another folder, the CRDs would take every object of the four kinds with them.
+    # Only deploy/crds may contain the CRDs. Otherwise `kubectl delete -k` on another folder would
+    # delete the CRDs, and with them every LldapUser and every object of the other three kinds.
     definitions = {
         each["metadata"]["name"] for each in manifests if each["kind"] == "CustomResourceDefinition"
     }
@@ -38,18 +39,18 @@ def test_a_folder_builds_alone(folder):
     assert homeless & NAMESPACED == ({"RoleBinding"} if folder == "watched-namespace" else set())
 
 
-def test_all_in_one_is_everything_but_the_kinds_and_the_monitoring():
+def test_all_in_one_consists_of_policies_user_roles_operator_and_lldap():
     parts = ["policies", "user-roles", "operator", "lldap"]
     expected = {identity(each) for part in parts for each in build(part)}
     assert {identity(each) for each in build("all-in-one")} == expected
 
 
-def test_a_second_instance_shares_no_object_with_the_first():
+def test_second_instance_folder_shares_no_object_with_operator_folder():
     first = {identity(each) for each in build("operator")}
     assert not first & {identity(each) for each in build("second-instance")}
 
 
-def test_a_copy_of_the_sample_lldap_uses_a_database_of_its_own(tmp_path):
+def test_sample_lldap_uses_its_own_database_when_moved_to_another_namespace(tmp_path):
     copy = overlay(tmp_path, "{namespace: lldap-team, resources: [DEPLOY/lldap]}")
     assert {each["metadata"].get("namespace", "lldap-team") for each in copy} == {"lldap-team"}
     assert ".lldap" not in yaml.safe_dump_all(copy), "a host of another namespace"
@@ -66,7 +67,9 @@ def test_a_copy_of_the_sample_lldap_uses_a_database_of_its_own(tmp_path):
         ("second-instance", (), "lldap-operator-team"),
     ],
 )
-def test_the_operator_can_use_its_configuration(folder, watched, lease, tmp_path):
+def test_deployment_environment_loads_as_valid_operator_configuration(
+    folder, watched, lease, tmp_path
+):
     manifests = build(folder)
     settings = settings_of(manifests)
     for name in ("LLDAP_ADMIN_PASSWORD_FILE", "LLDAP_PASSWORD_HASH_KEY_FILE"):
@@ -79,11 +82,11 @@ def test_the_operator_can_use_its_configuration(folder, watched, lease, tmp_path
     assert config.lldap_password_hash_key_file is not None
 
 
-def test_what_the_install_page_adds_to_its_kustomization_works_together(tmp_path):
+def test_kustomization_snippets_of_install_page_build_when_combined(tmp_path):
     whole = {}
     for block in blocks(DOCS / "run/install.md"):
         if block.language == "yaml":
-            # Of two equal keys the last one counts, as in kubectl.
+            # If two blocks set the same key, the later block wins, as in kubectl.
             whole |= yaml.safe_load(block.text.replace("../deploy", "DEPLOY"))
     (tmp_path / "ca.crt").write_text("a certificate")
     manifests = overlay(tmp_path, yaml.safe_dump(whole))
@@ -95,7 +98,7 @@ def test_what_the_install_page_adds_to_its_kustomization_works_together(tmp_path
     assert ca in operator_of(manifests)["spec"]["template"]["spec"]["volumes"]
 
 
-def test_the_component_serves_metrics_over_tls_to_who_may_read_them(tmp_path):
+def test_secure_metrics_component_enables_tls_and_auth_and_adds_reader_role(tmp_path):
     manifests = overlay(tmp_path, SECURE)
     settings = settings_of(manifests)
     assert settings["METRICS_AUTH"] == "true"
@@ -109,7 +112,7 @@ def test_the_component_serves_metrics_over_tls_to_who_may_read_them(tmp_path):
 
 
 @pytest.mark.parametrize("folder", OPERATORS)
-def test_the_deployment_fits_the_program(folder):
+def test_deployment_has_the_image_ports_probes_and_mounts_that_operator_needs(folder):
     deployment = operator_of(build(folder))
     spec = deployment["spec"]["template"]["spec"]
     (container,) = spec["containers"]
@@ -130,7 +133,7 @@ PROBES = {"startupProbe": "/healthz", "livenessProbe": "/healthz", "readinessPro
 
 
 @pytest.mark.parametrize("folder", OPERATORS)
-def test_everything_that_selects_the_operator_finds_it(folder):
+def test_all_pod_selectors_match_the_operator_pod_labels(folder):
     manifests = build(folder)
     deployment = operator_of(manifests)["spec"]
     labels = deployment["template"]["metadata"]["labels"].items()
@@ -155,7 +158,7 @@ def test_everything_that_selects_the_operator_finds_it(folder):
 SPREAD = "topologySpreadConstraints"
 
 
-def test_the_service_of_the_metrics_is_what_the_service_monitor_looks_for():
+def test_service_monitor_matches_labels_and_ports_of_metrics_service():
     manifests = build("monitoring/servicemonitor")
     service, monitor = one(manifests, "Service"), one(manifests, "ServiceMonitor")
     wanted = monitor["spec"]["selector"]["matchLabels"].items()
@@ -164,11 +167,11 @@ def test_the_service_of_the_metrics_is_what_the_service_monitor_looks_for():
     assert {each["port"] for each in monitor["spec"]["endpoints"]} <= ports
 
 
-# --- what people get -----------------------------------------------------------------------------
+# --- ClusterRoles for users ----------------------------------------------------------------------
 
 
 def aggregated_to(role):
-    """Verbs by resource that a built-in role gains."""
+    """Return the verbs, by resource, that deploy/user-roles adds to a built-in ClusterRole."""
     gained = {}
     for each in build("user-roles"):
         label = f"rbac.authorization.k8s.io/aggregate-to-{role}"
@@ -180,7 +183,7 @@ def aggregated_to(role):
     return gained
 
 
-def test_admin_and_edit_write_all_kinds_but_the_schema_and_view_reads_all():
+def test_admin_and_edit_roles_write_all_kinds_except_schemas_and_view_only_reads():
     reading = {"get", "list", "watch"}
     writing = reading | {"create", "delete", "deletecollection", "patch", "update"}
     for role in ("admin", "edit"):
@@ -191,7 +194,7 @@ def test_admin_and_edit_write_all_kinds_but_the_schema_and_view_reads_all():
     assert aggregated_to("view") == {kind.plural: reading for kind in KINDS}
 
 
-def test_each_kind_has_an_editor_and_a_viewer_who_do_not_write_its_status():
+def test_each_kind_has_editor_and_viewer_roles_without_status_permission():
     roles = {role["metadata"]["name"]: role["rules"] for role in build("user-roles")}
     assert roles.keys() == {
         f"lldap-operator-{kind.singular}-{word}" for kind in KINDS for word in ("editor", "viewer")
@@ -201,7 +204,7 @@ def test_each_kind_has_an_editor_and_a_viewer_who_do_not_write_its_status():
         assert not {"*", "operate"} & set(rule["verbs"])
 
 
-def test_the_argo_cd_patch_holds_the_script_once_a_kind():
+def test_argo_cd_config_map_contains_health_script_for_each_kind():
     folder = DEPLOY / "gitops" / "argocd"
     data = yaml.safe_load((folder / "argocd-cm.yaml").read_text())["data"]
     prefix = f"resource.customizations.health.{GROUP}_"

@@ -1,4 +1,4 @@
-"""What Kustomize, Argo CD and Flux make of our objects, by the files that we ship for them."""
+"""Tests the health checks and sample files that are shipped for Argo CD, Flux and Kustomize."""
 
 import json
 from contextlib import suppress
@@ -25,7 +25,7 @@ Object = dict[str, Any]
 
 @dataclass(frozen=True)
 class Case:
-    """An object, and what each of the two tools is to make of it."""
+    """An object, and the health status that Argo CD and Flux should each report for it."""
 
     obj: Object
     argo: str
@@ -103,7 +103,7 @@ USER_CASES = CASES | {
 
 
 def in_lua(value):
-    """A JSON value as Lua writes it."""
+    """Convert a JSON value to a Lua literal."""
     match value:
         case dict():
             return "{" + ",".join(f"[{in_lua(k)}]={in_lua(v)}" for k, v in value.items()) + "}"
@@ -117,30 +117,31 @@ def in_lua(value):
 def argo_health(value):
     script = (DEPLOY / "gitops" / "argocd" / "health.lua").read_text()
     program = f"obj = {in_lua(value)}\nlocal health = (function()\n{script}\nend)()\n"
-    lua = lupa.lua51.LuaRuntime()  # Argo CD's Lua is 5.1
+    # Argo CD runs health scripts in Lua 5.1.
+    lua = lupa.lua51.LuaRuntime()
     return lua.execute(program + "return health.status, health.message")
 
 
 @pytest.mark.parametrize("name", USER_CASES)
-def test_argo_cd(name):
+def test_argo_cd_health_script_maps_conditions_to_expected_health_status(name):
     status, message = argo_health(USER_CASES[name].obj)
     assert status == USER_CASES[name].argo
     assert isinstance(message, str)
 
 
-def test_argo_cd_shows_why_a_user_is_not_in_its_groups():
+def test_argo_cd_health_message_shows_reason_when_group_is_missing():
     assert argo_health(obj(READY, NO_GROUP))[1] == "GroupNotFound: m"
 
 
 @pytest.mark.parametrize("reason", ["Paused", "Pending"])
-def test_argo_cd_shows_why_no_operator_has_observed_the_change(reason):
+def test_argo_cd_health_message_shows_reason_when_paused_or_pending(reason):
     assert argo_health(obj(condition("Ready", "Unknown", reason, 0)))[1] == f"{reason}: m"
 
 
 def flux_verdict(check, value):
     context = cel.Context(variables=value)
     for verdict in ("failed", "current"):
-        # No such field: Flux takes it for "in progress".
+        # The expression raises an error if a field is missing. Flux treats that as "in progress".
         with suppress(RuntimeError, ValueError):
             if cel.evaluate(check[verdict], context):
                 return verdict
@@ -148,7 +149,7 @@ def flux_verdict(check, value):
 
 
 @pytest.mark.parametrize("kind", [kind.kind for kind in KINDS])
-def test_flux(kind):
+def test_flux_health_checks_map_conditions_to_expected_health_status(kind):
     checks = yaml.safe_load(FLUX.read_text())["spec"]["healthCheckExprs"]
     (check,) = (
         each for each in checks if (each["apiVersion"], each["kind"]) == (API_VERSION, kind)
@@ -162,7 +163,7 @@ def sample(name):
 
 
 @pytest.mark.slow
-def test_every_way_to_install_the_operator_has_the_setup_of_the_start_page(tmp_path):
+def test_helm_flux_argo_cd_and_kustomize_samples_all_use_one_admin_settings(tmp_path):
     values = saved_file("start.md")
     assert values == sample("flux/operator-helmrelease")["values"]
     assert values == sample("argocd/operator")["source"]["helm"]["valuesObject"]
@@ -173,7 +174,7 @@ def test_every_way_to_install_the_operator_has_the_setup_of_the_start_page(tmp_p
         assert settings_of(manifests).items() >= ONE_ADMIN.items()
 
 
-def test_the_example_has_the_account_of_authelia_as_create_writes_it():
+def test_gitops_example_contains_authelia_manifests_that_create_command_writes():
     built = build("../docs/examples/gitops")
     written = list(yaml.safe_load_all(manifests_of_authelia()))
     assert {each["metadata"]["namespace"] for each in written} == {"auth", "people"}
@@ -182,7 +183,7 @@ def test_the_example_has_the_account_of_authelia_as_create_writes_it():
         assert each in built
 
 
-def test_flux_waits_much_less_than_the_deletion_delay_and_never_forces():
+def test_flux_sample_retries_within_deletion_delay_and_does_not_force():
     people = sample("flux/kustomization-sample")
     delay = reconciler_settings(ONE_ADMIN)["deletion_delay_seconds"]
     assert sum(int(people[name].removesuffix("s")) for name in ("timeout", "retryInterval")) < delay
@@ -190,7 +191,7 @@ def test_flux_waits_much_less_than_the_deletion_delay_and_never_forces():
 
 
 @pytest.mark.parametrize("folder", ["all-in-one", "monitoring", "../docs/examples/gitops"])
-def test_what_looks_like_a_variable_of_flux_is_kept_from_substitution(folder):
+def test_manifests_containing_variable_syntax_disable_flux_substitution(folder):
     for each in build(folder):
         if "${" in json.dumps(each):
             annotations = each["metadata"].get("annotations", {})
@@ -198,7 +199,7 @@ def test_what_looks_like_a_variable_of_flux_is_kept_from_substitution(folder):
 
 
 @pytest.mark.parametrize("folder", ["all-in-one", "second-instance", "../docs/examples/gitops"])
-def test_neither_tool_may_delete_a_shipped_namespace(folder):
+def test_shipped_namespaces_are_annotated_against_pruning_by_argo_cd_and_flux(folder):
     protection = build("crds")[0]["metadata"]["annotations"].copy()
     del protection["helm.sh/resource-policy"]
     namespaces = [each for each in build(folder) if each["kind"] == "Namespace"]
@@ -217,7 +218,7 @@ secretGenerator:
 """
 
 
-def test_a_user_finds_its_secret_under_the_name_that_kustomize_gives_it(tmp_path):
+def test_password_secret_ref_is_updated_when_kustomize_renames_the_secret(tmp_path):
     spec = {"passwordSecretRef": {"name": "alice-login", "key": "password"}}
     user = {"apiVersion": API_VERSION, "kind": "LldapUser", "metadata": {"name": "a"}, "spec": spec}
     (tmp_path / "user.yaml").write_text(json.dumps(user))
@@ -227,7 +228,7 @@ def test_a_user_finds_its_secret_under_the_name_that_kustomize_gives_it(tmp_path
     assert one(built, "LldapUser")["spec"]["passwordSecretRef"]["name"] == name
 
 
-def test_no_other_field_names_an_object_that_kustomize_could_rename():
+def test_password_secret_ref_is_the_only_reference_field_in_any_spec():
     references = {
         f"{kind.kind}.{field.name}"
         for kind in KINDS

@@ -1,4 +1,7 @@
-"""The Dockerfile's rules, and the operator without what it takes away. No image is built."""
+"""Tests the Dockerfile without building an image.
+
+One test also runs the operator without the Python packages that the Dockerfile removes.
+"""
 
 import json
 import re
@@ -19,34 +22,34 @@ INSTRUCTIONS = re.findall(r"^([A-Z]+) (.*)", re.sub(r"\\\n\s*", "", DOCKERFILE),
 
 
 def texts(word):
-    """The arguments of all instructions of a word, each on one line."""
+    """Return the argument text of each Dockerfile instruction with this keyword, such as RUN."""
     return [text for each, text in INSTRUCTIONS if each == word]
 
 
-def test_hadolint_finds_nothing():
+def test_dockerfile_passes_hadolint():
     command = [HADOLINT, ROOT / "Dockerfile"]
     ran = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
     assert (ran.returncode, ran.stdout) == (0, "")
 
 
-def test_there_are_two_stages_on_one_base_that_is_pinned_by_digest():
+def test_both_dockerfile_stages_use_a_base_image_pinned_by_digest():
     (base,) = texts("ARG")
     assert re.fullmatch(r"PYTHON=python:3\.\d+-slim@sha256:[0-9a-f]{64}", base)
     assert texts("FROM") == ["${PYTHON} AS build", "${PYTHON}"]
 
 
-def test_the_image_and_not_the_manifest_says_as_whom_it_runs():
+def test_non_root_user_id_is_set_in_dockerfile_and_not_in_deployment():
     (user,) = texts("USER")
     assert re.fullmatch(r"[1-9]\d*:[1-9]\d*", user), "runAsNonRoot needs a number"
     pod = one(build("operator"), "Deployment")["spec"]["template"]["spec"]["securityContext"]
     assert pod.keys() == {"runAsNonRoot", "seccompProfile"}, "OpenShift refuses any id but its own"
 
 
-def test_benchmarks_run_with_the_image_s_settings_of_the_allocator():
+def test_benchmarks_use_the_glibc_tunables_of_the_dockerfile():
     assert IMAGE["GLIBC_TUNABLES"] in texts("ENV")[1]
 
 
-def test_what_is_run_and_exposed_is_what_the_deployment_expects():
+def test_dockerfile_command_and_ports_match_the_deployment():
     (entry,), (command,), (ports,) = texts("ENTRYPOINT"), texts("CMD"), texts("EXPOSE")
     (container,) = one(build("operator"), "Deployment")["spec"]["template"]["spec"]["containers"]
     assert json.loads(entry) == ["lldap-operator"]
@@ -56,14 +59,14 @@ def test_what_is_run_and_exposed_is_what_the_deployment_expects():
     ]
 
 
-def test_everything_from_a_registry_is_taken_by_hash():
+def test_dockerfile_requires_hashes_for_all_downloaded_packages():
     runs = [step for text in texts("RUN") for step in text.split(" && ") if " install " in step]
     assert len(runs) == 3
     for step in runs:
         assert "--require-hashes" in step or "--no-index" in step
 
 
-def test_only_what_is_copied_is_sent_to_the_builder():
+def test_dockerignore_allows_exactly_the_files_that_dockerfile_copies():
     ignored = (ROOT / ".dockerignore").read_text().split("\n")
     sent = {line.removeprefix("!") for line in ignored if line[:1] == "!"}
     copied = {each for text in texts("COPY") if "--from" not in text for each in text.split()[:-1]}
@@ -83,7 +86,7 @@ sys.meta_path.insert(0, Removed)
 
 
 @pytest.mark.slow
-def test_the_operator_imports_nothing_that_is_removed_or_left_uncompiled(tmp_path):
+def test_operator_runs_without_modules_that_image_removes_or_leaves_uncompiled(tmp_path):
     (removal,) = [text for text in texts("RUN") if " uninstall " in text]
     packages = re.search(r"--yes ([^&]*) &&", removal)[1].replace("-", "_")
     uncompiled = re.search(r"compileall -q -x '(.*)'", DOCKERFILE)[1].replace("/", r"\.")

@@ -1,4 +1,7 @@
-"""The full life of the four kinds, under the shipped Roles and policies, as the shipped account."""
+"""Tests one operator run in which objects of all four kinds are created, changed and deleted.
+
+The operator uses the service account, the Roles and the admission policies of install.yaml.
+"""
 
 import re
 from dataclasses import astuple, dataclass
@@ -27,14 +30,14 @@ FIRST, SECOND = f"{CANARY}-first", f"{CANARY}-second"
 
 @pytest.fixture(scope="module")
 def cluster():
-    """Not the folder's: here every object, right and request is one of this life."""
+    """Start a separate API server, so that other modules add no objects or audit log entries."""
     with new_cluster() as plane:
         yield plane
 
 
 @pytest.fixture(scope="module")
 def account(cluster):
-    """The operator's own account, after one `kubectl apply -f` on an empty cluster."""
+    """Apply install.yaml to the empty cluster, and return the operator's service account."""
     assert not cluster.kubectl("apply", "-f", str(DEPLOY / "install.yaml")).stderr
     return cluster.account(HOME, "lldap-operator")
 
@@ -46,7 +49,7 @@ def lldap():
 
 @dataclass(frozen=True)
 class Life:
-    """What is left when all is done and the operator has ended."""
+    """The log, the last metrics scrape and the exit code of the finished operator run."""
 
     log: str
     scrape: str
@@ -55,7 +58,10 @@ class Life:
 
 @pytest.fixture(scope="module")
 def life(cluster, account, lldap, tmp_path_factory):
-    """All that objects go through, with an operator whose Lease and events begin from nothing."""
+    """Run the operator while objects of each kind are created, changed and deleted.
+
+    The cluster has no Lease and no events yet, so the operator has to create them.
+    """
     with lldap.door() as url:
         environ = {"KUBECONFIG": str(cluster.write_kubeconfig(account)), "LLDAP_URL": url}
         replica = Replica("life", tmp_path_factory.mktemp("life"), environ)
@@ -106,7 +112,8 @@ def _go_on(team, lldap):
     team.wait("LldapUser", "rival", "Conflict")
     team.delete("LldapUser", "rival")
     team.wait_gone("LldapUser", "rival")
-    for groups in (["everybody"], []):  # makes a membership, and deletes it
+    # The operator first generates an LldapMembership for spec.groups, and then deletes it.
+    for groups in (["everybody"], []):
         team.user("bob", groups=groups)
         wait_until(lambda wanted=groups: groups_of("bob", lldap) == wanted, f"bob in {groups}")
     team.delete("LldapUser", "bob")
@@ -120,7 +127,7 @@ def _end(team):
         team.wait_empty(each.kind)
 
 
-def test_nothing_is_left_in_lldap_but_what_it_brings_and_the_mark(life, lldap):
+def test_lldap_keeps_only_built_ins_and_owner_attribute_after_deleting_all_objects(life, lldap):
     directory = lldap.directory()
     assert set(directory["users"]) == {"admin"}
     names = {group["display_name"] for group in directory["groups"].values()}
@@ -130,18 +137,18 @@ def test_nothing_is_left_in_lldap_but_what_it_brings_and_the_mark(life, lldap):
     assert "badge" not in attributes
 
 
-def test_no_request_was_refused(life, cluster, account):
+def test_api_server_denies_no_request_of_the_operator(life, cluster, account):
     entries = cluster.audited(account.name)
     assert len(entries) > 50
     refused = [entry for entry in entries if entry["responseStatus"]["code"] in {401, 403}]
     assert refused == []
 
 
-def test_no_right_is_granted_in_vain(life, cluster, account):
+def test_operator_uses_every_required_permission_except_get_and_operate(life, cluster, account):
     used = set()
     for entry in cluster.audited(account.name):
         at, verb = entry["objectRef"], entry["verb"]
-        # An apply that makes an object needs two rights.
+        # A server-side apply that creates an object needs both `patch` and `create`.
         verbs = {verb, "create"} if entry["responseStatus"]["code"] == 201 else {verb}
         what = (at.get("apiGroup", ""), at["resource"], at.get("subresource", ""))
         used |= {(verb, *what) for verb in verbs}
@@ -149,20 +156,21 @@ def test_no_right_is_granted_in_vain(life, cluster, account):
     detected = {"leader_elect": "true", "log_format": "json", "pod_name": "p"}
     needs = needed(load(enough, {}, detected))
     idle = [right for right in needs if astuple(right)[:4] not in used]
-    # The policies look for the one when they see who writes. An object is read by the other when it
-    # changes faster than it can be followed.
+    # Two verbs may be missing from the audit log. Only admission policies check `operate`, and the
+    # operator uses `get` only when an object changes faster than the informer cache follows.
     assert {(right.group, right.verb) for right in idle} <= {(GROUP, OPERATE_VERB), (GROUP, "get")}
 
 
-@needs_linux  # for the process's metrics
-def test_every_series_of_alerts_and_dashboard_is_in_a_scrape(life):
+# The process metrics, such as process_resident_memory_bytes, exist only on Linux.
+@needs_linux
+def test_operator_exports_every_metric_used_by_alerts_and_dashboard(life):
     scraped = set(re.findall(r"^([a-z_]+)[{ ]", life.scrape, re.MULTILINE))
     expressions = [rule["expr"] for rule in alerts()] + [expr for _, expr in panels()]
     wanted = set().union(*(uses(expression).series for expression in expressions))
     assert wanted <= scraped
 
 
-def test_no_password_is_in_what_people_can_read(life, cluster):
+def test_passwords_do_not_appear_in_log_metrics_events_or_objects(life, cluster):
     shown = [
         life.log,
         life.scrape,
@@ -173,7 +181,7 @@ def test_no_password_is_in_what_people_can_read(life, cluster):
     assert not [text for text in shown if CANARY in text]
 
 
-def test_the_doctor_finds_nothing_wrong_with_the_operators_own_account(
+def test_doctor_reports_no_problem_when_run_as_operator_service_account(
     life, cluster, account, lldap, tmp_path
 ):
     (tmp_path / "password").write_text(ADMIN_PASSWORD)
@@ -191,7 +199,7 @@ def test_the_doctor_finds_nothing_wrong_with_the_operators_own_account(
     assert "ok      lldap-operator-status" in found
 
 
-def test_it_ends_within_its_grace_and_gives_the_lease_back(life, cluster):
+def test_operator_exits_with_zero_and_releases_lease_when_stopped(life, cluster):
     assert life.exit_code == 0
     with cluster.api() as api:
         path = "/apis/coordination.k8s.io/v1/namespaces/lldap-operator/leases"

@@ -1,4 +1,4 @@
-"""Alerts and dashboard: of metrics that exist, with a page each, and firing when they should."""
+"""Tests the Prometheus alerts, their runbooks and the Grafana dashboard."""
 
 import re
 import subprocess
@@ -17,7 +17,7 @@ RUNBOOKS = ROOT / "docs" / "run" / "runbooks"
 CASES = ROOT / "tests" / "data" / "promtool" / "alerts.yaml"
 PROMTOOL = promtool()
 NO_PROMTOOL = "needs promtool (make tools)"
-# Of the scrape itself, and of the process collector.
+# These labels and this metric come from Prometheus and its client library, not from `Metrics`.
 OF_PROMETHEUS = {"namespace", "pod", "job", "instance", "le"}
 OF_THE_PROCESS = {"process_resident_memory_bytes"}
 BUILD_INFO = "lldap_operator_build_info"
@@ -27,7 +27,7 @@ EXPRESSIONS = [(rule["alert"], rule["expr"]) for rule in alerts()] + list(panels
 
 
 def _families():
-    """Labels by every name of series that a scrape can hold."""
+    """Return the label names of each series that the operator defines, by series name."""
     found = {}
     for row in Metrics(kinds=()).table:
         suffixes = ("_bucket", "_sum", "_count") if row.type == "histogram" else ("",)
@@ -36,7 +36,7 @@ def _families():
 
 
 @pytest.mark.parametrize(("name", "expression"), EXPRESSIONS)
-def test_an_expression_asks_for_series_and_labels_that_exist(name, expression):
+def test_alert_and_panel_queries_use_only_existing_metrics_and_labels(name, expression):
     families = _families()
     asked = uses(expression)
     assert asked.series
@@ -45,7 +45,7 @@ def test_an_expression_asks_for_series_and_labels_that_exist(name, expression):
     assert asked.labels <= known | OF_PROMETHEUS
 
 
-def test_each_alert_has_a_page_and_each_page_an_alert():
+def test_each_alert_has_a_runbook_and_each_runbook_has_an_alert():
     names = {rule["alert"] for rule in alerts()}
     assert names == {page.stem for page in RUNBOOKS.glob("*.md")} - {"README"}
     for rule in alerts():
@@ -60,7 +60,7 @@ def test_each_alert_has_a_page_and_each_page_an_alert():
     assert set(listed) == names
 
 
-def test_the_chart_makes_links_of_the_runbooks():
+def test_chart_prefixes_runbook_annotations_with_runbook_base_url():
     values = {"rules": True, "runbookBaseUrl": "https://git.example.org/main/"}
     groups = one(render(monitoring=values), "PrometheusRule")["spec"]["groups"]
     assert [rule["annotations"]["runbook"] for group in groups for rule in group["rules"]] == [
@@ -68,7 +68,7 @@ def test_the_chart_makes_links_of_the_runbooks():
     ]
 
 
-def test_all_that_prometheus_is_to_load_has_the_label_that_it_looks_for():
+def test_monitoring_objects_have_the_kube_prometheus_stack_release_label():
     whole = build("monitoring")
     assert {each["metadata"]["labels"].get("release") for each in whole} == {
         "kube-prometheus-stack"
@@ -78,7 +78,7 @@ def test_all_that_prometheus_is_to_load_has_the_label_that_it_looks_for():
 # --- promtool ------------------------------------------------------------------------------------
 
 
-def test_each_alert_has_a_case_where_it_fires_and_one_where_it_does_not():
+def test_each_alert_has_a_firing_and_a_non_firing_promtool_case():
     steady, *faults = yaml.safe_load(CASES.read_text())["tests"]
     assert not [look for look in steady["promql_expr_test"] if look["exp_samples"]]
     fires = set()
@@ -107,7 +107,7 @@ def _promtool(*arguments, folder):
     return ran.stdout
 
 
-def test_prometheus_takes_the_rules(tmp_path):
+def test_alert_rules_pass_promtool_check(tmp_path):
     (tmp_path / "rules.yaml").write_text(rule_file())
     said = _promtool("check", "rules", "--lint-fatal", "rules.yaml", folder=tmp_path)
     assert f"{len(alerts())} rules found" in said
@@ -122,7 +122,10 @@ def _run_cases(cases, folder):
 
 
 def _shared_series(pod, values):
-    """Each series that other controllers have too, in the namespace and for the Lease of ours."""
+    """Return promtool input for the queried metrics that other controllers also export.
+
+    The series have the operator's namespace and Lease name, so only `pod` tells them apart.
+    """
     names = set().union(*(uses(expression).series for _, expression in EXPRESSIONS))
     labels = f'namespace="o", pod="{pod}", name="l", controller="LldapUser", code="500", le="+Inf"'
     return [
@@ -133,7 +136,7 @@ def _shared_series(pod, values):
 
 
 @pytest.mark.parametrize("neighbour", ["_x90", "0x90", "0+500x90"], ids=["none", "idle", "failing"])
-def test_the_alerts_fire_when_they_should_whatever_another_controller_does(tmp_path, neighbour):
+def test_alerts_fire_as_expected_regardless_of_metrics_of_other_controllers(tmp_path, neighbour):
     cases = yaml.safe_load(CASES.read_text())["tests"]
     for case in cases:
         case["input_series"] += _shared_series("another", neighbour)
@@ -141,7 +144,7 @@ def test_the_alerts_fire_when_they_should_whatever_another_controller_does(tmp_p
 
 
 @pytest.mark.parametrize(("pod", "shown"), [("a", True), ("another", False)])
-def test_the_panels_show_this_operator_and_no_other_controller(tmp_path, pod, shown):
+def test_dashboard_panels_show_this_operator_and_exclude_other_controllers(tmp_path, pod, shown):
     build_info = {"series": 'lldap_operator_build_info{namespace="o", pod="a"}', "values": "1x10"}
     queries = [
         {
@@ -159,13 +162,14 @@ def test_the_panels_show_this_operator_and_no_other_controller(tmp_path, pod, sh
     assert "SUCCESS" in _run_cases([case], tmp_path)
 
 
-def test_the_panels_leave_out_the_standby_and_count_a_series_that_begins_at_1(tmp_path):
+def test_dashboard_panels_ignore_standby_replica_and_count_first_counter_increment(tmp_path):
     leader_and_standby = {
         BUILD_INFO: ("1x10", "1x10"),
         "leader_election_master_status": ("1x10", "0x10"),
         "workqueue_depth": ("2x10", "57x10"),
         "lldap_operator_pending_lockouts": ("3x10", "4x10"),
-        "lldap_operator_left_in_lldap_total": ("_x5 1 1 stale", "_x10"),  # until a restart
+        # This counter first appears with the value 1, and disappears when the leader restarts.
+        "lldap_operator_left_in_lldap_total": ("_x5 1 1 stale", "_x10"),
     }
     shown = {
         "Objects in the queue": 2,
@@ -197,13 +201,13 @@ LOCK_OUTS, HELD = "lldap_operator_pending_lockouts", "lldap_operator_held_deleti
 NOT_READY, AGE = "lldap_operator_objects", "lldap_operator_mirror_age_seconds"
 ALONE = {BUILD_INFO: 1, GATE: 1, NOT_READY: 0, LOCK_OUTS: 0, HELD: 0, AGE: 9}
 LEADER = {**ALONE, LEADS: 1}
-# A standby never calls lldap, and reports an open gate.
+# A standby replica never calls lldap, so its gate_open metric stays 1 (lldap is available).
 STANDBY = {**ALONE, LEADS: 0, AGE: "NaN"}
 DEAD = dict.fromkeys(LEADER, "stale")
 
 
 def _scrapes(pod, last, namespace="o"):
-    """The series of a replica that was healthy, and has the values `last` in minute 10."""
+    """Yield the series of a replica that is healthy at first and reports `last` in minute 10."""
     for name, value in last.items():
         labels = f'namespace="{namespace}", pod="{pod}"'
         labels += ', kind="LldapUser", ready="False"' if name == NOT_READY else ""
@@ -219,7 +223,10 @@ def _tile_query(title, samples):
 
 
 def _colour(tile, value):
-    """Without data, Grafana takes the colour of the mapping for null, or of the base threshold."""
+    """Return the colour in which Grafana shows `value` on the tile. None means no data.
+
+    Without data, Grafana uses the mapping for null or the base threshold, so the two must agree.
+    """
     field = tile["fieldConfig"]["defaults"]
     base, *steps = field["thresholds"]["steps"]
     if value is None:
@@ -228,7 +235,7 @@ def _colour(tile, value):
     return [step["color"] for step in steps if step["value"] <= value][-1]
 
 
-def test_only_five_tiles_are_open_and_they_show_the_present():
+def test_dashboard_opens_with_only_five_tiles_that_use_instant_queries():
     titles = ["Operator", "lldap", "Objects not Ready", "Pending lock-outs", "Held deletions"]
     assert list(TILES) == titles
     assert all(row["collapsed"] for row in DASHBOARD["panels"][1 + len(TILES) :])
@@ -257,7 +264,9 @@ SITUATIONS = {
 
 
 @pytest.mark.parametrize(("replicas", "values", "colours"), SITUATIONS.values(), ids=SITUATIONS)
-def test_a_tile_is_green_only_if_a_working_replica_says_so(tmp_path, replicas, values, colours):
+def test_dashboard_tile_is_green_only_if_active_replica_reports_healthy_value(
+    tmp_path, replicas, values, colours
+):
     assert list(map(_colour, TILES.values(), values)) == colours.split()
     series = [each for pod, last in enumerate(replicas) for each in _scrapes(pod, last)]
     series += _shared_series("another", "1x10")
@@ -269,7 +278,7 @@ def test_a_tile_is_green_only_if_a_working_replica_says_so(tmp_path, replicas, v
     assert "SUCCESS" in _run_cases([case], tmp_path)
 
 
-def test_a_healthy_instance_does_not_hide_a_dead_one(tmp_path):
+def test_operator_tile_shows_dead_instance_even_if_another_instance_is_healthy(tmp_path):
     series = [*_scrapes("a", LEADER), *_scrapes("b", DEAD, namespace="p")]
     query = _tile_query("Operator", {'{namespace="o"}': 1, '{namespace="p"}': 0})
     case = {"interval": "1m", "input_series": series, "promql_expr_test": [query]}

@@ -1,4 +1,4 @@
-"""The setup for one admin, as Helm, Kustomize and the raw manifest install it."""
+"""Tests the one-admin setup as Helm, Kustomize and the raw manifest install it."""
 
 import json
 
@@ -28,7 +28,9 @@ RELEASED = yaml.safe_load((ROOT / "deploy/chart/values-one-admin.yaml").read_tex
         ({"setup": "one-admin", "lldap": {"existingSecret": ""}}, "setups/one-admin"),
     ],
 )
-def test_the_values_and_the_overlay_make_the_same_objects(tmp_path, values, folder):
+def test_one_admin_chart_values_and_kustomize_overlay_render_equal_objects(
+    tmp_path, values, folder
+):
     kustomization = {
         "resources": ["DEPLOY/crds", f"DEPLOY/{folder}"],
         "components": ["DEPLOY/components/existing-namespace"],
@@ -37,7 +39,7 @@ def test_the_values_and_the_overlay_make_the_same_objects(tmp_path, values, fold
 
 
 @pytest.mark.parametrize("replicas", [1, 2])
-def test_the_manuals_three_installers_give_the_same_settings_and_permissions(tmp_path, replicas):
+def test_documented_helm_kustomize_and_raw_installs_produce_equal_objects(tmp_path, replicas):
     values = saved_file("start.md")
     values["lldap"]["existingSecret"] = ""
     kustomization = saved_file("run/install.md")
@@ -57,7 +59,7 @@ def test_the_manuals_three_installers_give_the_same_settings_and_permissions(tmp
     assert comparable(raw) == comparable(render(**values))
 
 
-def test_the_raw_manifest_has_what_to_edit_once_and_on_one_screen():
+def test_raw_manifest_has_each_value_to_edit_once_within_twenty_lines():
     text = RAW.read_text()
     screen = "\n".join(text.partition("# EDIT")[2].splitlines()[:20])
     literals = saved_file("run/install.md")["configMapGenerator"][0]["literals"]
@@ -65,7 +67,7 @@ def test_the_raw_manifest_has_what_to_edit_once_and_on_one_screen():
         assert text.count(f" {name}: ") == screen.count(f" {name}: ") == 1
 
 
-def test_no_upgrade_changes_the_id_of_a_cluster():
+def test_installers_set_no_default_cluster_id_and_chart_rejects_conflicting_ids():
     plain = list(yaml.safe_load_all(RAW.with_name("install.yaml").read_text()))
     for manifests in (plain, build("setups/one-admin"), render(setup="one-admin")):
         assert "LLDAP_CLUSTER_ID" not in settings_of(manifests)
@@ -76,14 +78,14 @@ def test_no_upgrade_changes_the_id_of_a_cluster():
         render(settings=pinned, clusterId="home")
 
 
-def test_the_chart_refuses_a_cluster_id_that_the_operator_would_refuse():
+def test_chart_rejects_cluster_id_that_is_overlong_or_contains_a_space():
     assert render(clusterId="a" * MAX_CLUSTER)
     for wrong in ("a" * (MAX_CLUSTER + 1), "my home"):
         with pytest.raises(HelmError, match="clusterId"):
             render(clusterId=wrong)
 
 
-def test_the_setup_adds_only_the_guards_to_the_released_values():
+def test_one_admin_setup_adds_only_two_deletion_settings_to_released_overlay():
     old, new = (settings_of(build(each)) for each in ("one-admin", "setups/one-admin"))
     assert dict(new.items() ^ old.items()) == {
         "LLDAP_MASS_DELETION_THRESHOLD": "3",
@@ -91,7 +93,7 @@ def test_the_setup_adds_only_the_guards_to_the_released_values():
     }
 
 
-def test_own_values_win_over_the_setup_even_if_they_are_zero_or_false():
+def test_explicit_chart_values_override_one_admin_setup_even_if_zero_or_false():
     manifests = render(
         setup="one-admin",
         replicaCount=2,
@@ -103,7 +105,7 @@ def test_own_values_win_over_the_setup_even_if_they_are_zero_or_false():
     assert Permission("create", "", "secrets") not in granted(manifests)
 
 
-def test_the_operator_reads_the_settings_as_the_manual_describes_them():
+def test_one_admin_setup_has_the_settings_that_the_manual_describes():
     manifests = build("setups/one-admin")
     assert settings_of(manifests).items() > ONE_ADMIN.items()
     assert one(manifests, "Deployment")["spec"]["replicas"] == 1
@@ -116,7 +118,7 @@ def test_the_operator_reads_the_settings_as_the_manual_describes_them():
     assert reconciler_settings(ONE_ADMIN).items() > described.items()
 
 
-def test_no_permission_is_deleted_with_the_namespace_people():
+def test_one_admin_setup_grants_permissions_without_roles_in_people_namespace():
     manifests = build("setups/one-admin")
     assert {each["metadata"].get("namespace") for each in manifests} == {None, "lldap-operator"}
     group = "lldap-operator.lukidoescode.com"

@@ -1,4 +1,8 @@
-"""Several instances, watched namespaces that come and go, metrics, and generated passwords."""
+"""Tests a running operator with the shipped Roles on a real API server.
+
+The tests cover watched namespaces, a second instance, a restart of the API server, protected
+metrics and generated passwords.
+"""
 
 import base64
 import ssl
@@ -41,7 +45,9 @@ def end_namespace(cluster, team):
     wait_until(lambda: not team.api.call("GET", path).ok, f"an end of {team.namespace}", 30.0)
 
 
-def test_a_watched_namespace_may_come_go_and_come_again(installed, stack, tmp_path):
+def test_operator_reconciles_watched_namespace_that_is_created_late_or_recreated(
+    installed, stack, tmp_path
+):
     account = installed.account(HOME, "lldap-operator")
     watched = {"WATCH_NAMESPACES": f"{HOME},team-late"}
     replica, lldap = serve(stack, installed, account, tmp_path, **watched)
@@ -49,7 +55,8 @@ def test_a_watched_namespace_may_come_go_and_come_again(installed, stack, tmp_pa
     home = stack.enter_context(people(installed, HOME))
     home.user("carol", deletionPolicy="Delete")
     home.wait("LldapUser", "carol")
-    # Not there is 403 for such an account: readiness names it, and the other namespace is served.
+    # team-late does not exist yet, so the operator has no RoleBinding there and gets 403. The
+    # operator is not ready, but stays alive and reconciles the other namespace.
     assert replica.probe("/readyz") == 503
     assert replica.probe("/healthz") == 200
 
@@ -61,7 +68,8 @@ def test_a_watched_namespace_may_come_go_and_come_again(installed, stack, tmp_pa
         wait_until(lambda: replica.probe("/readyz") == 200, "readiness")
         assert "alice" in lldap.directory()["users"]
 
-        # First the objects: with the namespace its RoleBinding goes, at any moment.
+        # Delete the LldapUser first. Deleting the namespace may remove the operator's RoleBinding
+        # before the operator has removed its finalizer.
         team.delete("LldapUser", "alice")
         team.wait_gone("LldapUser", "alice")
         assert "alice" not in lldap.directory()["users"]
@@ -71,7 +79,9 @@ def test_a_watched_namespace_may_come_go_and_come_again(installed, stack, tmp_pa
     assert replica.stop() == 0
 
 
-def test_a_second_instance_works_with_the_rights_of_its_folder(installed, stack, tmp_path):
+def test_second_instance_reconciles_only_its_own_users_with_its_shipped_roles(
+    installed, stack, tmp_path
+):
     account = installed.account(SECOND, "lldap-operator-team")
     instance = {"POD_NAMESPACE": SECOND, "LLDAP_INSTANCE": "team"}
     _, lldap = serve(stack, installed, account, tmp_path, **instance)
@@ -88,7 +98,7 @@ def test_a_second_instance_works_with_the_rights_of_its_folder(installed, stack,
     team.wait_empty("LldapUser")
 
 
-def test_an_api_server_that_is_killed_and_started_anew_loses_nothing(installed, stack, tmp_path):
+def test_operator_creates_each_user_once_despite_api_server_restart(installed, stack, tmp_path):
     installed.kubectl("apply", "--server-side", "--force-conflicts", "-k", "deploy/operator")
     account = installed.account(HOME, "lldap-operator")
     lease = {"LEASE_SECONDS": "90", "RENEW_SECONDS": "60"}
@@ -115,7 +125,9 @@ def test_an_api_server_that_is_killed_and_started_anew_loses_nothing(installed, 
 # --- metrics -----------------------------------------------------------------------------------
 
 
-def test_metrics_are_for_who_may_read_them(installed, stack, tmp_path):
+def test_secure_metrics_endpoint_requires_token_with_metrics_reader_role(
+    installed, stack, tmp_path
+):
     manifests = overlay(tmp_path, SECURE)
     rights = [each for each in manifests if "metrics" in each["metadata"]["name"]]
     installed.kubectl("apply", "-f", "-", text=yaml.safe_dump_all(rights))
@@ -141,7 +153,8 @@ def test_metrics_are_for_who_may_read_them(installed, stack, tmp_path):
         *("--clusterrole=lldap-operator-metrics-reader", "--serviceaccount=monitoring:prometheus"),
     )
 
-    trust = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)  # Python 3.13's default asks more of a CA.
+    # Avoid the default SSL context, which checks CA certificates more strictly in Python 3.13.
+    trust = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     trust.load_verify_locations(cadata=authority.pem.decode())
     pool = stack.enter_context(urllib3.PoolManager(ssl_context=trust, timeout=10, retries=False))
 
@@ -163,14 +176,16 @@ def test_metrics_are_for_who_may_read_them(installed, stack, tmp_path):
 
 
 def component(cluster, folder):
-    """Add it to the operator, as the guide says."""
+    """Apply deploy/operator with the generated-passwords component, as the guide describes."""
     (folder / "deploy").symlink_to(DEPLOY)
     text = "resources: [deploy/operator]\ncomponents: [deploy/components/generated-passwords]\n"
     (folder / "kustomization.yaml").write_text(text)
     cluster.kubectl("apply", "--server-side", "-k", str(folder))
 
 
-def test_the_component_gives_the_right_to_generate_passwords(installed, stack, tmp_path):
+def test_password_generation_is_forbidden_until_its_component_is_applied(
+    installed, stack, tmp_path
+):
     installed.kubectl("apply", "--server-side", "--force-conflicts", "-k", "deploy/operator")
     account = installed.account(HOME, "lldap-operator")
     environ = {"LLDAP_LDAP_URL": "ldap://lldap:3890", "LLDAP_BASE_DN": "dc=example,dc=com"}

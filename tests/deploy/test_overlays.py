@@ -1,4 +1,7 @@
-"""What overlays of earlier releases patch is still in its place. JSON patches count positions."""
+"""Tests that Kustomize overlays written for earlier releases still patch the intended fields.
+
+JSON patches address list items by index, so reordering a list would break those overlays.
+"""
 
 import json
 
@@ -51,11 +54,11 @@ def patched(folder, base, op, places):
 
 
 @pytest.mark.parametrize("base", ["operator", "operator-namespaced", "all-in-one"])
-def test_a_json_patch_finds_what_it_was_written_for(tmp_path, base):
+def test_json_patch_paths_of_earlier_releases_still_point_to_expected_values(tmp_path, base):
     assert patched(tmp_path, base, "test", PLACES) == build(base)
 
 
-def test_an_overlay_may_replace_the_ids_that_the_first_release_had(tmp_path):
+def test_overlay_can_replace_run_as_user_run_as_group_and_fs_group(tmp_path):
     ids = dict.fromkeys(("runAsUser", "runAsGroup", "fsGroup"), 1000)
     paths = {f"{POD}/securityContext/{name}": value for name, value in ids.items()}
     built = patched(tmp_path, "operator", "replace", {("Deployment", "lldap-operator"): paths})

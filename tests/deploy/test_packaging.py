@@ -1,4 +1,4 @@
-"""What people install: the wheel has every module and all data, and works without the checkout."""
+"""Tests that the wheel is complete, works without the checkout, and declares its dependencies."""
 
 import ast
 import configparser
@@ -37,7 +37,7 @@ def run(*command, cwd, **environ):
 
 @pytest.fixture(scope="module")
 def wheel(tmp_path_factory):
-    """The wheel, built offline from a copy of what the repository holds."""
+    """Build the wheel offline from a copy of the sources, and return its path."""
     source, dist = tmp_path_factory.mktemp("source"), tmp_path_factory.mktemp("dist")
     copy_sources(source)
     done = run(
@@ -50,7 +50,7 @@ def wheel(tmp_path_factory):
 
 
 def copy_sources(target):
-    """Copy what a wheel is built from, and nothing that a build has left behind."""
+    """Copy the files that the wheel is built from, without leftovers of earlier builds."""
     for name in ("setup.cfg", "pyproject.toml", "README.md", "LICENSE"):
         shutil.copy(ROOT / name, target)
     for package in PACKAGES:
@@ -60,7 +60,10 @@ def copy_sources(target):
 
 @pytest.fixture(scope="module")
 def installed(wheel, tmp_path_factory):
-    """The python of an environment that has the wheel, and the locked dependencies by path."""
+    """Unpack the wheel into a new virtual environment, and return the path of its Python.
+
+    The dependencies are symbolic links into the environment that runs the tests.
+    """
     folder = tmp_path_factory.mktemp("venv")
     venv.create(folder, symlinks=True)
     (site,) = folder.glob("lib/python*/site-packages")
@@ -74,7 +77,7 @@ def installed(wheel, tmp_path_factory):
 
 
 def locked():
-    """What the running environment has installed, but for the project itself."""
+    """Yield the entries of the current site-packages, except this project and .pth files."""
     for path in {Path(entry) for entry in sys.path if entry.endswith("site-packages")}:
         for entry in path.iterdir():
             if "lldap_operator" not in entry.name and entry.suffix != ".pth":
@@ -82,7 +85,7 @@ def locked():
 
 
 @pytest.mark.slow
-def test_the_wheel_has_every_module_and_all_data(wheel):
+def test_wheel_contains_all_modules_data_files_and_entry_points(wheel):
     with zipfile.ZipFile(wheel) as archive:
         names = set(archive.namelist())
         metadata = archive.read(next(n for n in names if n.endswith("METADATA"))).decode()
@@ -92,7 +95,7 @@ def test_the_wheel_has_every_module_and_all_data(wheel):
     kept = {path for path in files if path.suffix in {".py", ".json", ".yaml", ".typed"}}
     expected = {path.relative_to(ROOT).as_posix() for path in kept}
     assert expected <= shipped
-    # Links to folders of deploy/ and docs/.
+    # The remaining files come from sandbox/demo/files, which links to folders of deploy/ and docs/.
     linked = {Path(name).parts[:4] for name in shipped - expected}
     folders = (ROOT / "sandbox/demo/files").iterdir()
     assert linked == {("sandbox", "demo", "files", folder.name) for folder in folders}
@@ -103,16 +106,17 @@ def test_the_wheel_has_every_module_and_all_data(wheel):
 
 
 @pytest.mark.slow
-def test_the_installed_demo_ends_with_a_login(installed, tmp_path):
+def test_demo_from_installed_wheel_logs_a_user_in(installed, tmp_path):
     done = run(installed, "-m", "sandbox.cli", "demo", cwd=tmp_path)
     assert done.returncode == 0, done.stdout + done.stderr
     assert "alice logs in" in done.stdout
 
 
 @pytest.mark.slow
-def test_without_its_extra_the_sandbox_says_what_to_install(installed, tmp_path):
+def test_importing_sandbox_without_dependencies_prints_pip_install_hint(installed, tmp_path):
     (site,) = installed.parents[1].glob("lib/python*/site-packages")
-    done = run(installed, "-S", "-c", "import sandbox", cwd=site)  # -S: no dependencies
+    # With -S, Python ignores site-packages and so finds none of the dependencies.
+    done = run(installed, "-S", "-c", "import sandbox", cwd=site)
     assert done.returncode == 1
     assert "pip install 'lldap-operator[sandbox]'" in done.stderr
 
@@ -121,7 +125,7 @@ def test_without_its_extra_the_sandbox_says_what_to_install(installed, tmp_path)
 
 
 def imported(*packages):
-    """Top-level modules that the packages import and that are not the standard library's."""
+    """Return the top-level third-party modules that the packages import."""
     found = set()
     for package in packages:
         for path in (ROOT / package).rglob("*.py"):
@@ -135,7 +139,7 @@ def imported(*packages):
 
 
 def wanted(*extras):
-    """Names of the distributions that setup.cfg asks for."""
+    """Return the names of the distributions that setup.cfg requires with these extras."""
     config = configparser.ConfigParser()
     config.read(ROOT / "setup.cfg")
     texts = [config["options"]["install_requires"]]
@@ -145,7 +149,7 @@ def wanted(*extras):
 
 
 def declared(*extras):
-    """Modules of those distributions."""
+    """Return the top-level modules of the distributions that setup.cfg requires."""
     names = wanted(*extras)
     return {
         module
@@ -158,11 +162,11 @@ def _normal(name):
     return re.sub(r"[-_.]+", "-", name).lower()
 
 
-def test_what_the_product_imports_is_what_it_asks_for():
+def test_product_imports_only_declared_dependencies():
     assert imported(*PRODUCT) - declared() == set()
 
 
-def test_what_the_sandbox_imports_is_what_its_extra_asks_for():
+def test_sandbox_imports_only_declared_dependencies():
     assert imported("sandbox") - declared("sandbox") == set()
 
 
@@ -177,6 +181,6 @@ def test_every_declared_dependency_is_locked_with_hashes(files, extras):
     assert text.count("--hash=sha256:") >= len(pinned)
 
 
-def test_the_table_of_versions_names_the_pythons_that_are_tried():
+def test_releases_page_lists_the_tested_python_versions():
     table = (ROOT / "docs" / "releases.md").read_text()
     assert f"| Python, without the image | {OLDEST} to {NEWEST} |" in table

@@ -1,4 +1,4 @@
-"""The roles of the plugin, bound as its page says, on a real API server."""
+"""Tests the kubectl plugin on a real API server, with the RBAC roles that the manual describes."""
 
 import json
 import shlex
@@ -20,7 +20,7 @@ from tests.support.kustomize import KUBECTL
 pytestmark = [pytest.mark.slow, pytest.mark.envtest]
 
 
-def test_each_missing_role_is_named_and_all_three_are_enough(tmp_path, monkeypatch):
+def test_plugin_names_missing_permission_until_all_three_roles_are_bound(tmp_path, monkeypatch):
     def as_ann(*words):
         return tuple(run_cli(*words))
 
@@ -43,7 +43,8 @@ def test_each_missing_role_is_named_and_all_three_are_enough(tmp_path, monkeypat
             code, out, err = as_ann("access")
             assert (code, out, right in err) == (2, "", True), err
             cluster.kubectl(*shlex.split(binding)[1:])
-        code, _, err = as_ann("access")  # Nobody runs Pods here.
+        # The permissions now suffice, but port-forward fails because this cluster runs no Pods.
+        code, _, err = as_ann("access")
         assert (code, "kubectl port-forward failed" in err) == (2, True), err
 
         write_kubectl(tmp_path, forwarding(lldap.url.rpartition(":")[2]))
@@ -62,7 +63,7 @@ def test_each_missing_role_is_named_and_all_three_are_enough(tmp_path, monkeypat
         assert "may not list lldapusers" in as_ann("doctor")[1].partition("WRONG   rights in")[2]
 
 
-def test_a_role_for_one_object_in_the_contexts_namespace_is_enough(tmp_path):
+def test_disable_command_needs_permission_only_for_the_named_user(tmp_path):
     with new_cluster() as cluster:
         cluster.apply("crds")
         cluster.kubectl("create", "namespace", "plugin")

@@ -1,4 +1,7 @@
-"""What `make publish` refuses, and what the workflows may do. `make cluster-test` publishes."""
+"""Tests the checks of `make publish`, the release notes and the GitHub workflows.
+
+Nothing is published here. `make cluster-test` covers successful publishing.
+"""
 
 import re
 import subprocess
@@ -20,20 +23,20 @@ def make(*arguments):
 @pytest.mark.parametrize(
     "registry", ["", "/team", "team", "oci://example.org/a", "example.org/a b"]
 )
-def test_a_registry_that_is_no_host_and_path_is_refused_before_the_build(registry):
+def test_make_publish_rejects_malformed_registry_before_building(registry):
     ran = make("publish", f"REGISTRY={registry}")
     assert (ran.returncode, ran.stdout) == (2, "")
     assert "REGISTRY must be HOST/PATH" in ran.stderr
 
 
 @pytest.mark.parametrize("registry", ["localhost:5000", "127.0.0.1:5000/a/b", "example.org/Team/"])
-def test_only_the_tag_of_this_version_is_published(registry):
+def test_publish_checks_accept_only_the_tag_of_the_current_version(registry):
     assert make("check-target", f"REGISTRY={registry}", f"TAG=v{VERSION}").returncode == 0
     ran = make("check-publish", f"REGISTRY={registry}", "TAG=v0.0.1")
     assert f"the tag v0.0.1 is not v{VERSION}" in ran.stderr
 
 
-def test_nothing_is_built_while_the_check_of_released_names_fails(tmp_path):
+def test_make_publish_builds_nothing_if_compatibility_check_fails(tmp_path):
     python = tmp_path / "python"
     python.write_text('#!/bin/sh\necho "$@"; exit 1\n')
     python.chmod(0o755)
@@ -41,7 +44,7 @@ def test_nothing_is_built_while_the_check_of_released_names_fails(tmp_path):
     assert (ran.returncode, ran.stdout) == (2, "-m tests.compat.released --check\n")
 
 
-def test_the_notes_of_a_release_install_what_the_start_page_does():
+def test_install_steps_in_release_notes_match_the_start_page():
     secret, values, *_ = blocks(ROOT / ".github/release-notes.md")
     assert secret.text.partition("pipx")[0] in (DOCS / "start.md").read_text()
     of_page = saved_file("start.md")
@@ -50,7 +53,7 @@ def test_the_notes_of_a_release_install_what_the_start_page_does():
 
 
 @pytest.mark.parametrize("path", WORKFLOWS, ids=lambda path: path.stem)
-def test_a_workflow_runs_only_what_can_be_run_by_hand_with_the_least_permissions(path):
+def test_workflows_use_only_repo_commands_pinned_actions_and_minimal_permissions(path):
     targets = re.findall(r"^([a-z-]+):", (ROOT / "Makefile").read_text(), re.MULTILINE)
     workflow = yaml.safe_load(path.read_text())
     assert workflow["permissions"] == {"contents": "read"}

@@ -1,4 +1,7 @@
-"""deploy/install.yaml. test_life.py installs it on a real API server, and runs the operator."""
+"""Tests the contents of deploy/install.yaml and deploy/generated-passwords.yaml.
+
+test_life.py applies install.yaml to a real API server and runs the operator.
+"""
 
 import json
 import re
@@ -14,14 +17,14 @@ from tests.support.kustomize import DEPLOY, build, identity, one
 
 
 @pytest.mark.slow
-def test_it_has_what_kustomize_builds_but_for_the_hash_in_a_name():
+def test_install_yaml_equals_kustomize_output_except_for_config_map_hash():
     built = [each for folder in FOLDERS for each in build(folder)]
     hashed = one(built, "ConfigMap")["metadata"]["name"]
     built = json.loads(json.dumps(built).replace(hashed, "lldap-operator-config"))
     assert sorted(documents(DEPLOY / "install.yaml"), key=identity) == sorted(built, key=identity)
 
 
-def test_a_kustomization_with_more_than_the_generator_knows_is_refused(tmp_path):
+def test_raw_manifest_generator_rejects_unsupported_kustomization_field(tmp_path):
     copy = shutil.copytree(DEPLOY, tmp_path / "deploy")
     with (copy / "operator" / "kustomization.yaml").open("a") as file:
         file.write("namePrefix: x\n")

@@ -1,4 +1,4 @@
-"""What the Roles grant is what the code asks for, in every variant, and nothing else."""
+"""Tests that each installation variant grants exactly the RBAC permissions that the code needs."""
 
 from dataclasses import replace
 
@@ -18,24 +18,26 @@ from tests.support.kustomize import build, one, overlay
         ("second-instance", "lldap-operator-team", {"LLDAP_INSTANCE": "team"}),
     ],
 )
-def test_a_folder_grants_what_the_operator_needs(folder, namespace, environ):
+def test_deploy_folder_grants_exactly_the_permissions_that_operator_needs(
+    folder, namespace, environ
+):
     assert granted(build(folder)) == asked(config(namespace, **environ))
 
 
-def test_one_more_namespace(tmp_path):
+def test_watched_namespace_folder_grants_permissions_for_an_additional_namespace(tmp_path):
     (binding,) = overlay(tmp_path, "{namespace: team-a, resources: [DEPLOY/watched-namespace]}")
     assert binding["metadata"]["namespace"] == "team-a"
     two = config("lldap-operator", WATCH_NAMESPACES="lldap-operator,team-a")
     assert granted([*build("operator-namespaced"), binding]) == asked(two)
 
 
-def test_the_component_for_metrics_grants_the_two_reviews(tmp_path):
+def test_secure_metrics_component_grants_permissions_needed_for_metrics_auth(tmp_path):
     secure = replace(config("lldap-operator"), metrics_auth=True)
     assert granted(overlay(tmp_path, SECURE)) == asked(secure)
 
 
 @pytest.mark.parametrize("folder", ["operator", "operator-namespaced", "second-instance"])
-def test_the_component_for_generated_passwords_adds_three_verbs(folder, tmp_path):
+def test_generated_passwords_component_adds_create_patch_and_delete_on_secrets(folder, tmp_path):
     component = "DEPLOY/components/generated-passwords"
     found = overlay(tmp_path, f"{{resources: [DEPLOY/{folder}], components: [{component}]}}")
     new = granted(found) - granted(build(folder))

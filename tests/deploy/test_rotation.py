@@ -1,4 +1,4 @@
-"""The token and the CA of the operator's account are changed while it runs."""
+"""Tests that a running operator picks up a rotated service account token and CA certificate."""
 
 import shutil
 import ssl
@@ -18,14 +18,17 @@ NO_UNSHARE = "needs the right to mount in a namespace of its own (unshare)"
 
 
 def renew(context, authority, folder):
-    """Another certificate for the next connections."""
+    """Issue a server certificate from `authority`, and serve it to new connections."""
     certificate, key = folder / "served.crt", folder / "served.key"
     authority.issue(certificate, key)
     context.load_cert_chain(certificate, key)
 
 
 def in_cluster(account):
-    """What runs a program with `account` where a Pod has its service account."""
+    """Return a command prefix that mounts the folder `account` at a Pod's service account path.
+
+    Skip the test if this process may not create a mount namespace.
+    """
     unshare = shutil.which("unshare") or "unshare"
     script = (
         f"mount -t tmpfs none /var/run && mkdir -p {ACCOUNT} && "
@@ -39,7 +42,7 @@ def in_cluster(account):
     return prefix
 
 
-def test_the_token_and_the_ca_of_the_service_account_are_rotated(tmp_path):
+def test_operator_keeps_reconciling_after_service_account_token_and_ca_rotate(tmp_path):
     first, second = Authority("first"), Authority("second")
     account = tmp_path / "account"
     account.mkdir()

@@ -1,4 +1,7 @@
-"""The JSON schemas of a release. helm is the validator: it checks any values against a schema."""
+"""Tests the JSON schemas that a release publishes for the four kinds.
+
+Helm serves as the validator, because it checks any values file against values.schema.json.
+"""
 
 import shutil
 
@@ -30,7 +33,7 @@ def user(**spec):
     return {"apiVersion": API_VERSION, "kind": "LldapUser", "metadata": {"name": "a"}, "spec": spec}
 
 
-def test_the_examples_and_empty_fields_are_valid(validate):
+def test_json_schemas_accept_example_manifests_and_null_fields(validate):
     ours = [each for each in documents() if each["apiVersion"] == API_VERSION]
     assert {each["kind"] for each in ours} == {kind.kind for kind in KINDS}
     for each in (*ours, user(groups=None, deletionPolicy=None)):
@@ -41,6 +44,6 @@ def test_the_examples_and_empty_fields_are_valid(validate):
     ("field", "value"),
     [("userName", "a"), ("groups", "a"), ("groups", ["a", "a"]), ("deletionPolicy", "Keep")],
 )
-def test_a_mistake_is_named(validate, field, value):
+def test_json_schema_error_names_the_invalid_field(validate, field, value):
     with pytest.raises(HelmError, match=field):
         validate(user(**{field: value}))

@@ -1,4 +1,4 @@
-"""A real API server takes every manifest, and Pod Security the operator's Pod."""
+"""Tests that a real API server accepts the manifests, and that Pod Security admits their Pods."""
 
 import copy
 from typing import Any
@@ -16,7 +16,7 @@ NAMESPACES = ("lldap-operator", "lldap-operator-team", "lldap")
 
 @pytest.fixture(scope="module")
 def prepared(cluster):
-    """The server with the kinds, ours and the Prometheus operator's, and all namespaces."""
+    """Install this project's CRDs and the Prometheus operator's, and create the namespaces."""
     cluster.install(DEPLOY / "crds")
     cluster.install(ROOT / "tests" / "data" / "deploy")
     for name in NAMESPACES:
@@ -31,7 +31,7 @@ def admin(prepared):
 
 
 @pytest.mark.parametrize("folder", FOLDERS)
-def test_a_folder_passes_a_dry_run_without_a_warning(prepared, folder):
+def test_each_deploy_folder_passes_server_dry_run_without_warnings(prepared, folder):
     ran = prepared.kubectl(
         "apply",
         "--server-side",
@@ -44,7 +44,7 @@ def test_a_folder_passes_a_dry_run_without_a_warning(prepared, folder):
     assert not ran.stderr
 
 
-def test_a_strict_dry_run_sees_a_misspelt_field(prepared):
+def test_strict_dry_run_reports_misspelt_field(prepared):
     built = (DEPLOY / "operator" / "poddisruptionbudget.yaml").read_text()
     ran = prepared.kubectl(
         *("apply", "--server-side", "--dry-run=server", "--validate=strict", "-f", "-"),
@@ -54,7 +54,7 @@ def test_a_strict_dry_run_sees_a_misspelt_field(prepared):
     assert "maxUnvailable" in ran.stderr
 
 
-def test_narrower_rights_take_the_wider_ones_away(prepared):
+def test_applying_namespaced_variant_revokes_cluster_wide_secret_access(prepared):
     def may_read_secrets(namespace):
         account = "--as=system:serviceaccount:lldap-operator:lldap-operator"
         asked = ("auth", "can-i", "get", "secrets", account, f"--namespace={namespace}")
@@ -72,7 +72,7 @@ def test_narrower_rights_take_the_wider_ones_away(prepared):
 
 @pytest.fixture(scope="module")
 def restricted(prepared):
-    """The namespace as we ship it."""
+    """Apply the shipped Namespaces with their Pod Security labels, and return the operator's."""
     prepared.kubectl("apply", "-f", str(DEPLOY / "operator" / "namespace.yaml"))
     prepared.kubectl("apply", "-f", str(DEPLOY / "lldap" / "namespace.yaml"))
     return "lldap-operator"
@@ -95,7 +95,7 @@ def admitted(admin, namespace, pod):
 @pytest.mark.parametrize(
     "folder", ["operator", "operator-namespaced", "second-instance", "all-in-one"]
 )
-def test_the_pod_is_admitted(admin, restricted, folder):
+def test_operator_pod_is_admitted_under_restricted_pod_security(admin, restricted, folder):
     deployment = next(
         each
         for each in build(folder)
@@ -109,7 +109,7 @@ def test_the_pod_is_admitted(admin, restricted, folder):
 @pytest.mark.parametrize(
     ("kind", "name"), [("Deployment", "lldap"), ("StatefulSet", "lldap-postgres")]
 )
-def test_the_pods_of_the_sample_lldap_are_admitted(admin, restricted, kind, name):
+def test_sample_lldap_pods_pass_pod_security_admission(admin, restricted, kind, name):
     pod = pod_of(one(build("lldap"), kind, name))
     claims = [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]
     pod["spec"]["volumes"] += claims if kind == "StatefulSet" else []
@@ -117,7 +117,7 @@ def test_the_pods_of_the_sample_lldap_are_admitted(admin, restricted, kind, name
     assert answer.status == 201, answer.body
 
 
-def test_the_namespace_lets_no_pod_in_that_could_do_more(admin, restricted):
+def test_operator_namespace_rejects_pod_with_host_network(admin, restricted):
     pod = pod_of(one(build("operator"), "Deployment"))
     pod["spec"]["hostNetwork"] = True
     answer = admitted(admin, restricted, pod)

@@ -1,4 +1,4 @@
-"""An uninstall that deletes everything at once takes nothing out of lldap."""
+"""Tests that deleting the CRDs and the operator at once removes nothing from lldap."""
 
 import os
 import subprocess
@@ -25,13 +25,13 @@ PLACES = [
 
 
 def terminating(api):
-    """Namespaces, CRDs and objects that are being deleted and are not gone."""
+    """Return the names of the namespaces, CRDs and lldap objects that are still terminating."""
     found = [item["metadata"] for path in PLACES for item in items(api, path)]
     return [metadata["name"] for metadata in found if "deletionTimestamp" in metadata]
 
 
 def content(lldap):
-    """Who is in lldap, with which e-mail, in which groups, with which badge."""
+    """Return the e-mail address and badge of each lldap account, and each group's members."""
     users, groups = lldap.directory()["users"], lldap.directory()["groups"].values()
     return (
         {name: (user["mail"], user.get("badge")) for name, user in users.items()},
@@ -49,7 +49,9 @@ def populate(team):
 
 
 @pytest.mark.parametrize("operator", ["alive", "stopped"])
-def test_all_stays_in_lldap_and_nothing_stays_terminating(cluster, tmp_path, operator):
+def test_uninstall_and_release_keep_lldap_data_and_leave_no_object_terminating(
+    cluster, tmp_path, operator
+):
     cluster.apply("crds")
     cluster.apply("policies", "user-roles", "operator")
     cluster.released_lease(HOME, "lldap-operator-default")
@@ -67,7 +69,8 @@ def test_all_stays_in_lldap_and_nothing_stays_terminating(cluster, tmp_path, ope
             for folder in ("crds", "all-in-one"):
                 kept = ("--ignore-not-found", "--wait=false")
                 cluster.kubectl("delete", *kept, "-k", str(DEPLOY / folder))
-            time.sleep(3.0)  # in which nothing is to happen in lldap
+            # Give a running operator time to react. It must not delete anything in lldap.
+            time.sleep(3.0)
         assert content(lldap) == before
         release(cluster, url)
         wait_until(lambda: not terminating(team.api), "nothing that is Terminating", 40.0)
@@ -75,7 +78,7 @@ def test_all_stays_in_lldap_and_nothing_stays_terminating(cluster, tmp_path, ope
 
 
 def release(cluster, url):
-    """As somebody who uninstalls runs it."""
+    """Run `release --all` with the cluster admin's kubeconfig, as during an uninstall."""
     environ = {
         "PATH": os.environ["PATH"],
         "HOME": str(cluster.folder),

@@ -1,4 +1,4 @@
-"""The applications of docs/guides/applications.md, as lldap sees them."""
+"""Simulates the LDAP requests of the applications in docs/guides/applications.md."""
 
 import re
 from pathlib import Path
@@ -32,7 +32,7 @@ def manifests_of_authelia():
 
 
 def fill_in(query, login):
-    """Fill in what the applications fill in, and the names of this lldap."""
+    """Replace the placeholders and example names in an LDAP filter with this test's values."""
     names = {"{username_attribute}": "uid", "{mail_attribute}": "mail"}
     names |= {"{input}": login, "$username": login, "dc=example,dc=org": BASE}
     names |= {"mail=%s": f"mail={login}@example.org", "%s": login, "%uid": login, "%[1]s": login}
@@ -47,7 +47,7 @@ class Application(Ldap):
         return user in self._values(fill_in(query, user), "uid")
 
     def set_password(self, user, password):
-        """Return the result code of the extended operation that Authelia uses."""
+        """Send the LDAP Password Modify operation as Authelia does, and return its result code."""
         writer = ASN1Writer()
         with writer.push_sequence() as request:
             for number, value in ((0, f"uid={user},ou=people,{BASE}"), (2, password)):

@@ -1,4 +1,4 @@
-"""An lldap that is full of people, and a reader who checks after every command that they are well.
+"""Runs the manual against a populated lldap, and checks users' access after every command.
 
 The lldap is the newest real release in LLDAP_SERVERS, or else the sandbox's.
 """
@@ -31,13 +31,14 @@ GROUPS = {
     "nobody": [],
 }
 BUILT_IN = {"lldap_admin": ["alice", "person3"], "lldap_password_manager": ["authelia"]}
-GRACE_SECONDS = 90  # Some members are removed only a minute after the cause.
+# The operator removes some group members only after a minute, so the checks wait longer than that.
+GRACE_SECONDS = 90
 STEP_SECONDS = 0.2
 _END_OF_COMMAND = re.compile(r"(?<![\\|])\n")
 
 
 def authelia_values():
-    """The `ldap` section of the values that the start page gives to Authelia's chart."""
+    """Return the `ldap` section of the values that the start page gives to Authelia's chart."""
     (text,) = (block.text for block in blocks(START) if "additionalSecrets" in block.text)
     values = yaml.safe_load(text)
     ldap = values["configMap"]["authentication_backend"]["ldap"]
@@ -54,7 +55,7 @@ def make_groups(admin):
 
 
 def accounts_of(admin):
-    """The uuid, the address and the groups of each account."""
+    """Return the UUID, the e-mail address and the groups of each lldap account."""
     users = admin.ask("{users {id uuid email groups {displayName}}}")["users"]
     return {
         each["id"]: (each["uuid"], each["email"], {g["displayName"] for g in each["groups"]})
@@ -63,7 +64,10 @@ def accounts_of(admin):
 
 
 class Household(Walk):
-    """Runs the commands of pages one by one. Their output depends on the order of the pages."""
+    """Runs the commands of pages one by one, and checks the lldap accounts after each.
+
+    Output is not compared with the page, because it depends on the order of the pages.
+    """
 
     def __init__(self, started, ldap_port):
         super().__init__(started.bed, started.shell)
@@ -75,7 +79,8 @@ class Household(Walk):
         self._populate()
         self.expected = self.accounts()
         self.at_first = self.admin.directory()
-        for schema in self.at_first["schema"].values():  # The operator has added its own.
+        # The operator has already added its attributes. Leave them out of the original state.
+        for schema in self.at_first["schema"].values():
             own = [each for each in schema["attributes"] if each["name"] not in OPERATOR_ATTRIBUTES]
             schema["attributes"] = own
 
@@ -99,9 +104,10 @@ class Household(Walk):
 
     def _run(self, block):
         for command in filter(None, _END_OF_COMMAND.split(block.text)):
-            # Two pages make this account, and a reader makes it once.
+            # Two pages create Authelia's account, but a reader would create it only once.
             is_done = "create application authelia" in command and "svc-authelia" in self.expected
-            if not is_done and command != "kubectl lldap doctor":  # It only reads.
+            # `doctor` is skipped because it changes nothing.
+            if not is_done and command != "kubectl lldap doctor":
                 self.type(command)
 
     def run(self, command):
@@ -110,7 +116,7 @@ class Household(Walk):
         return output
 
     def type(self, command):
-        """Run a command, and see that it harms nobody, at once or a little later."""
+        """Run a command, and check all accounts right away and again after GRACE_SECONDS."""
         output = self.run(command)
         self.bed.run(3)
         self._follow_intentions()
@@ -120,7 +126,10 @@ class Household(Walk):
         return output
 
     def _follow_intentions(self):
-        """Steps are meant to add Authelia's account and carol, and to disable bob."""
+        """Update the expected accounts with the changes that the pages intend.
+
+        The pages add carol and Authelia's account, and disable bob.
+        """
         bob = self.bed.find("LldapUser", "bob", "people")
         if bob and bob["spec"].get("disabled") and "bob" in self.passwords:
             assert self.accounts()["bob"][2] == set()
@@ -146,7 +155,10 @@ class Household(Walk):
         self._logged_in_at = None
 
     def assert_unharmed(self, when):
-        """Logins are costly, so they are repeated only after a change that could break one."""
+        """Assert that the accounts are as expected, can log in, and are found by searches.
+
+        Logins are slow, so they are repeated only after a change that could break them.
+        """
         accounts = self.accounts()
         assert accounts == self.expected, when
         sent = sum("register" in entry.call.operation for entry in self.bed.lldap.log)
@@ -172,7 +184,7 @@ class Household(Walk):
 
 @contextmanager
 def household(folder):
-    """A reader who has installed the operator, as step 1 of the start page says."""
+    """Yield a Household with the operator installed, as after step 1 of the start page."""
     releases = [version for version in VERSIONS if version[0].isdigit()]
     with ExitStack() as stack:
         if releases:
@@ -182,5 +194,6 @@ def household(folder):
             bed, ldap_port = Bed(), None
         started = stack.enter_context(walk(folder, setup="installed", bed=bed))
         reader = Household(started, ldap_port)
-        bed.start(settings=reconciler_settings(ONE_ADMIN))  # The people were there first.
+        # Restart the operator, so that it starts on an lldap that already has the accounts.
+        bed.start(settings=reconciler_settings(ONE_ADMIN))
         yield reader

@@ -1,12 +1,12 @@
-"""The commands that the manual names inside its sentences."""
+"""Collects the commands that the manual quotes inline, outside code blocks."""
 
 import re
 
 from tests.support.docpages import inline_commands, pages
 
-# What a place to fill in is in the walk.
+# The tests replace the placeholders in inline commands with these values.
 FILLED = {"NAME": "alice-password", "POD": "lldap-operator-0", "DIR": "people"}
-# Run as a block of another page, for it ends the operator.
+# This command stops the operator, so it is skipped here. Another page runs it in a code block.
 ELSEWHERE = "kubectl -n lldap-operator scale deploy lldap-operator --replicas=0"
 PLUGIN = "kubectl lldap"
 FLAGS = re.compile(r" -[no] \S+| --?\S+")
@@ -22,7 +22,10 @@ def commands(program):
 
 
 def kubectl_commands():
-    """Those that are whole, filled in. One without a noun only names a kind of command."""
+    """Return the inline kubectl commands that can be run, with their placeholders replaced.
+
+    A command without a resource, such as `kubectl get`, is only a mention and is left out.
+    """
     whole = {
         each
         for each in commands("kubectl") - commands(PLUGIN)

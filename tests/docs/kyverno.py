@@ -1,4 +1,4 @@
-"""The sample policies for Kyverno."""
+"""Loads the sample Kyverno policies from docs/examples/kyverno."""
 
 import yaml
 

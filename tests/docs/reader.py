@@ -1,4 +1,4 @@
-"""A walk through a page that also checks the objects which the page applies."""
+"""Runs the code blocks of a page, and checks the status of the objects that the page applies."""
 
 import re
 from dataclasses import replace
@@ -17,7 +17,7 @@ def our_objects(block):
 
 
 class Reader(Walk):
-    """Also checks the reason of each object in a saved file, after the block that applies it."""
+    """A Walk that also checks the Ready reason of a saved file's objects once it is applied."""
 
     def __init__(self, bed, shell):
         super().__init__(bed, shell)
@@ -39,5 +39,6 @@ class Reader(Walk):
         metadata = document["metadata"]
         if metadata["name"].startswith("default--lldap-"):
             block = replace(block, remark="becomes: BuiltIn")
-        if INSTANCE_LABEL not in metadata.get("labels", {}):  # no second operator runs here
+        # Skip objects that are labelled for another operator instance, because none runs here.
+        if INSTANCE_LABEL not in metadata.get("labels", {}):
             self._check(block, document)

@@ -1,4 +1,4 @@
-"""The README's route from install.yaml to a login, for the walks on both kinds of cluster."""
+"""Runs the README's steps from install.yaml to a login, for the docs tests and the e2e tests."""
 
 import re
 

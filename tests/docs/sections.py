@@ -1,4 +1,4 @@
-"""The pages and sections of the manual that several walks follow."""
+"""Names the pages and sections of the manual that several tests run."""
 
 from tests.docs.household import START
 from tests.support.docpages import DOCS, blocks
@@ -18,7 +18,7 @@ INSTALLERS = {
 }
 (APPLY_AGAIN,) = (block.text for block in blocks(START) if "people && " in block.text)
 
-# Pages that need Deployments and service accounts: test_cluster_walks.py.
+# These pages need Deployments and service accounts, so test_cluster_walks.py runs them.
 ON_A_CLUSTER = {
     DOCS / name
     for name in (

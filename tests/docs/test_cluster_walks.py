@@ -1,4 +1,4 @@
-"""The pages that need a whole cluster, one after the other, on a real API server."""
+"""Runs the manual's pages that need a whole cluster, in sequence, on a real API server."""
 
 import re
 import shutil
@@ -68,7 +68,7 @@ def follow_readme(reader):
     assert reader.nodes.lldap.login("erik", password) == 200
 
 
-def test_readme_leads_from_install_yaml_to_a_login_and_the_examples_work(reader):
+def test_readme_steps_lead_from_install_yaml_to_a_login_and_working_examples(reader):
     """The operator runs with the token of its service account, so only its Roles apply."""
     follow_default_route(reader, reader.shell.folder)
     lldap = reader.nodes.lldap
@@ -103,7 +103,7 @@ def test_readme_leads_from_install_yaml_to_a_login_and_the_examples_work(reader)
     assert lldap.login("dana", own_password("dana")) == 401
 
 
-def test_from_nothing_to_a_login_and_back_to_nothing_and_installed_again(reader):
+def test_quickstart_uninstall_and_reinstall_pages_work_in_sequence(reader):
     assert {DOCS / page for page in (*PAGES, "run/helm.md", "start.md")} == ON_A_CLUSTER
     _, trouble, uninstall, _, *again = (DOCS / page for page in PAGES)
     run(reader, "kubectl create namespace auth")
@@ -129,7 +129,7 @@ def test_from_nothing_to_a_login_and_back_to_nothing_and_installed_again(reader)
 
 
 @pytest.mark.skipif(not HELM, reason=NO_HELM)
-def test_two_releases_of_the_chart_come_and_go(reader):
+def test_helm_page_installs_and_uninstalls_two_releases(reader):
     install(reader, "Helm")
     make_family(reader.nodes.lldap.lldap, Argon2(permits=1))
     follow_readme(reader)
@@ -139,7 +139,7 @@ def test_two_releases_of_the_chart_come_and_go(reader):
 
 
 @pytest.mark.skipif(not HELM, reason=NO_HELM)
-def test_helm_takes_over_from_kustomize_and_upgrades_later(reader):
+def test_switching_from_kustomize_to_helm_keeps_objects_and_allows_upgrade(reader):
     install(reader, "Kustomize")
     make_family(reader.nodes.lldap.lldap, Argon2(permits=1))
     follow_readme(reader)
@@ -167,7 +167,7 @@ def test_helm_takes_over_from_kustomize_and_upgrades_later(reader):
 
 
 @pytest.mark.skipif(not HELM, reason=NO_HELM)
-def test_one_admin_moves_in_loses_each_namespace_and_backs_out(reader):
+def test_start_page_installation_recovers_from_deleted_namespaces_and_uninstalls(reader):
     run(reader, "kubectl create namespace auth")
     reader.go(START, stop=ADOPT)
     lldap = reader.nodes.lldap
@@ -190,7 +190,10 @@ def test_one_admin_moves_in_loses_each_namespace_and_backs_out(reader):
 
 
 def run_what_sentences_name(reader):
-    """All in one shell, which says before each what it is; a pipe may find nothing."""
+    """Run the manual's inline kubectl commands in one shell, and assert that none prints an error.
+
+    Each command is echoed first. Exit code 1 is allowed, because a grep in a pipe may find nothing.
+    """
     commands = sorted(kubectl_commands())
     assert len(commands) > 10
     text = "\n".join(f"echo {quote(f'$ {each}')}; {each} || [ $? = 1 ]" for each in commands)

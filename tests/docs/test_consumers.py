@@ -1,4 +1,4 @@
-"""What applications get from a real lldap when they are configured as the manual shows."""
+"""Tests the manual's LDAP filters and application settings against a real lldap."""
 
 import base64
 import re
@@ -33,7 +33,8 @@ INSUFFICIENT_ACCESS = 50
 
 def filters_in(text):
     """Yield each whole LDAP filter of a text."""
-    text = re.sub(r"\\\n *", "", text)  # A string in YAML goes on in the next line.
+    # Join YAML strings that continue on the next line after a backslash.
+    text = re.sub(r"\\\n *", "", text)
     position = 0
     while found := FILTER_START.search(text, position):
         position, depth = found.start() + 1, 1
@@ -49,7 +50,7 @@ FILTERS = sorted(
 
 
 def settings_of_authelia(bed):
-    """Return what the guide's Deployment gives Authelia, with the password read from its file."""
+    """Return the LDAP settings that the guide's Deployment passes to Authelia from the Secret."""
     deployment = yaml.safe_load(guide_block("secretKeyRef"))
     pod = deployment["spec"]["template"]["spec"]
     (container,), (volume,) = pod["containers"], pod["volumes"]
@@ -70,7 +71,10 @@ def settings_of_authelia(bed):
 
 @pytest.fixture(scope="module", params=VERSIONS or [""])
 def site(request):
-    """The guide is followed on an lldap whose people were made by hand: ann, sam, eve and boss."""
+    """Set up Authelia's account as the guide describes, on a real lldap with four existing users.
+
+    Yield the bed, an LDAP connection that is bound as Authelia, and the LDAP port.
+    """
     with ExitStack() as stack:
         url, port = stack.enter_context(running_lldap(request.param))
         bed = stack.enter_context(real_bed(url, None))
@@ -90,27 +94,27 @@ def site(request):
         yield bed, application, port
 
 
-def test_the_filters_of_authelia_sssd_nslcd_and_other_applications_are_found():
+def test_ldap_filters_extracted_from_manual_include_the_authelia_filter():
     assert len(FILTERS) >= 5
     config = yaml.safe_load(guide_block("users_filter"))
     assert config["authentication_backend"]["ldap"]["users_filter"] in FILTERS
 
 
-def test_each_recipe_has_a_filter_that_is_run():
+def test_each_application_recipe_contains_a_tested_ldap_filter():
     _, *sections = RECIPES.split("\n## ")
     assert [any(each in section for each in FILTERS) for section in sections] == [True] * 7
 
 
 @pytest.mark.slow
 @needs_servers
-def test_the_filter_for_gitea_finds_nobody_by_address(site):
+def test_gitea_filter_does_not_match_user_by_email_address(site):
     query = next(filters_in(RECIPES.partition("## Gitea")[2]))
     assert not site[1]._values(fill_in(query, "ann@example.org"), "uid")
 
 
 @pytest.mark.slow
 @needs_servers
-def test_a_person_can_change_cn_but_no_attribute_by_which_a_recipe_identifies_them(site):
+def test_user_can_change_cn_but_no_attribute_that_recipes_use_as_identifier(site):
     bed, application, _ = site
     recipes = RECIPES.split("\n## ")[1:]
     assert all(IDENTIFYING_SETTING.search(each) for each in recipes)
@@ -134,7 +138,7 @@ def test_a_person_can_change_cn_but_no_attribute_by_which_a_recipe_identifies_th
 
 @pytest.mark.slow
 @needs_servers
-def test_every_filter_of_the_manual_keeps_disabled_expired_and_deleted_people_out(site):
+def test_documented_ldap_filters_exclude_disabled_expired_and_deleted_users(site):
     bed, application, _ = site
     people = {"ann", "sam", "eve", "dan"}
     bed.group("family", "people")
@@ -160,7 +164,7 @@ def test_every_filter_of_the_manual_keeps_disabled_expired_and_deleted_people_ou
 
 @pytest.mark.slow
 @needs_servers
-def test_the_account_of_authelia_sets_passwords_but_not_those_of_admins(site):
+def test_authelia_account_can_set_user_passwords_but_not_admin_passwords(site):
     _, application, port = site
     assert application.set_password("ann", "chosen in Authelia") == 0
     assert binds(port, "ann", "chosen in Authelia")

@@ -1,4 +1,4 @@
-"""The examples work: each file with the Roles of install.yaml, and the folders beside them."""
+"""Tests the manifests in docs/examples. The top-level files run with the shipped Roles."""
 
 import random
 
@@ -17,7 +17,7 @@ from tests.support.migration import apply_object
 from tests.support.permissions import sandbox_access
 
 FOLDER = DOCS / "examples"
-# gitops/ is validated in the walk through guides/gitops.md, and synced by make gitops-test.
+# gitops/ is validated by the commands of guides/gitops.md, and synced by `make gitops-test`.
 FOLDERS = {"kyverno", "attributes", "hook-operator", "gitops", "posix", "rotation"}
 
 
@@ -69,7 +69,7 @@ def test_example_becomes_ready_with_install_yaml_and_the_files_in_its_header(exa
         assert bed.ready(*key)[0] == "True", bed.message(*key)
 
 
-def test_generated_password_is_forbidden_with_install_yaml_alone_and_the_message_is_whole():
+def test_generated_password_is_forbidden_with_full_advice_under_install_yaml_alone():
     bed = bed_with_roles_of(DEPLOY / "install.yaml")
     applied(bed, FOLDER / "program.yaml")
     assert bed.ready("LldapUser", "jellyfin", "default") == ("False", "Forbidden")
@@ -78,11 +78,11 @@ def test_generated_password_is_forbidden_with_install_yaml_alone_and_the_message
         assert advice in message
 
 
-def test_there_is_no_other_folder():
+def test_examples_directory_contains_only_the_known_folders():
     assert {path.name for path in FOLDER.iterdir() if path.is_dir()} == FOLDERS
 
 
-def test_the_attributes_are_declared_and_set(bed):
+def test_attributes_example_sets_custom_attributes_on_user_and_group(bed):
     for each in applied(bed, FOLDER / "attributes" / "attributes.yaml"):
         name = each["metadata"]["name"]
         assert bed.ready(each["kind"], name, "default") == ("True", "Verified"), name
@@ -98,7 +98,7 @@ def test_the_attributes_are_declared_and_set(bed):
     assert until.startswith("2030-12-31T22:59:59")
 
 
-def test_an_account_has_what_linux_asks_for(bed):
+def test_posix_example_gives_account_the_attributes_for_linux_login(bed):
     bed.start(settings={"group_object_classes": ("posixGroup",)})
     bed.admin.post("/api/v1/namespaces", {"metadata": {"name": "people"}})
     bed.group("family", "people", attributes=[{"name": "gidnumber", "value": ["5000"]}])
@@ -117,7 +117,7 @@ def test_an_account_has_what_linux_asks_for(bed):
     assert bed.lldap.snapshot().groups.added_classes.keys() == {"posixgroup"}
 
 
-def test_each_password_that_the_tool_makes_is_the_one_that_works(bed):
+def test_rotation_example_updates_lldap_password_when_secret_changes(bed):
     path = FOLDER / "rotation" / "rotation.yaml"
     tool = next(each for each in documents(path) if each["kind"] == "ExternalSecret")
     (user,) = applied(bed, path)

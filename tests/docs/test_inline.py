@@ -1,4 +1,7 @@
-"""The commands within sentences: those of our own exist, and those of kubectl are run in a walk."""
+"""Tests that the commands which the manual quotes inline exist and can be parsed.
+
+test_cluster_walks.py runs the inline kubectl commands.
+"""
 
 import re
 
@@ -9,11 +12,11 @@ from tests.docs.inline import ELSEWHERE, FILLED, PLUGIN, commands, kubectl_comma
 from tests.support.bed import Bed
 from tests.support.docpages import DEVELOPER_READMES, ROOT, blocks
 
-# What a command cannot do without, where a sentence only names it.
+# These required arguments are added when a sentence mentions a command without any arguments.
 NEEDED = {"disable": ["bob"], "import-bootstrap": ["bootstrap"], "release": ["--all"]}
 
 
-def test_a_command_is_whole_with_verb_and_noun():
+def test_inline_kubectl_commands_are_collected_only_with_verb_and_resource():
     found = kubectl_commands()
     assert "kubectl -n lldap-operator get lease" in found
     assert not found & {"kubectl get", "kubectl get -o wide", "kubectl apply --server-side"}
@@ -23,7 +26,7 @@ def test_a_command_is_whole_with_verb_and_noun():
 BESIDE = [ROOT / "README.md", ROOT / "CONTRIBUTING.md", *DEVELOPER_READMES]
 
 
-def test_targets_are_in_the_makefile():
+def test_documented_make_targets_exist_in_makefile():
     makefile = (ROOT / "Makefile").read_text()
     targets = set(re.findall(r"^([a-z-]+):.*##", makefile, flags=re.MULTILINE))
     named = {command.split()[1] for command in commands("make")}
@@ -33,21 +36,22 @@ def test_targets_are_in_the_makefile():
     assert named <= targets | {"imports"}
 
 
-def test_the_code_that_contributors_read_works():
+def test_python_examples_in_contributing_guide_run_without_error():
     texts = [block.text for block in blocks(BESIDE[1]) if block.language == "python"]
     assert texts
     for text in texts:
-        exec(text, {"Bed": Bed})  # it asserts by itself
+        # The example contains its own assertions.
+        exec(text, {"Bed": Bed})
 
 
 @pytest.mark.parametrize("command", sorted(commands("lldap-operator") | commands(PLUGIN)))
-def test_our_own_commands_are_understood(command):
+def test_inline_operator_and_plugin_commands_are_accepted_by_cli_parser(command):
     arguments = [FILLED.get(word, word) for word in command.removeprefix("kubectl ").split()[1:]]
     if len(arguments) == 1:
         arguments += NEEDED.get(arguments[0], [])
     assert _parser().parse_args(arguments).command == arguments[0]
 
 
-def test_docker_runs_commands_that_the_image_has():
+def test_inline_docker_run_command_passes_only_the_version_flag():
     inside = [each.partition("0.7.0 ")[2] for each in commands("docker") if " run " in each]
     assert inside == ["--version"]

@@ -1,6 +1,6 @@
-"""A change that we advise with kubectl outlasts Argo CD and Flux, or its page says how it can.
+"""Tests that advised kubectl edits survive Argo CD and Flux, or link to the GitOps guide.
 
-tests/e2e/gitops shows what the two tools undo.
+tests/e2e/gitops shows which edits the two tools undo.
 """
 
 import ast
@@ -16,7 +16,7 @@ KEEP = "--field-manager=flux-client-side-apply"
 HOW_TO_CHANGE = "gitops.md#changes-made-with-kubectl"
 HOW_TO_STOP = "gitops.md#stop-the-operator"
 
-# A verb without arguments only names a kind of command.
+# The pattern requires arguments, because a bare `kubectl patch` is a mention and not advice.
 COMMAND = re.compile(r"kubectl(?: +-n +\S+| +--\S+)* +(patch|annotate|label|scale) +[^`\n]+")
 USED_ONCE = re.compile(r"reconcile.at|reset.password", re.IGNORECASE)
 SCALE_IN_WORDS = re.compile(r"\bscale\s[^.]{0,40}\sto\s+(?:0|zero)\b", re.IGNORECASE)
@@ -24,7 +24,7 @@ URGENT = re.compile(r'"disabled": *true|"expiresAt": *"|/paused=|/successor=')
 
 
 def commands(text):
-    """Return the commands in a text, but for annotations whose later removal does no harm."""
+    """Return the kubectl edits in a text, except one-off annotations that are safe to remove."""
     found = COMMAND.finditer(re.sub(r"\\\n *", "", text))
     return [each for each in found if not USED_ONCE.search(each[0])]
 
@@ -51,14 +51,14 @@ def messages(source):
 
 def message_faults(source):
     for text in messages(source):
-        # `kubectl scale` has no such flag, and starting the operator needs none.
+        # `kubectl scale` has no --field-manager flag. Scaling up needs none, so it is skipped.
         edits = (each for each in commands(text) if each[1] != "scale" or "=0" in each[0])
         yield from (f"add {KEEP} to: {each[0]}" for each in edits if KEEP not in each[0])
         if SCALE_IN_WORDS.search(text) and "suspend Argo CD or Flux" not in text:
             yield f"say to suspend Argo CD or Flux first: {text}"
 
 
-def test_the_manual():
+def test_kubectl_edits_in_manual_link_to_gitops_guide_and_set_needed_field_manager():
     files = [*pages(), ROOT / "README.md", *(ROOT / "docs" / "examples").rglob("*.yaml")]
     found = [
         f"{file.relative_to(ROOT)}: {fault}"
@@ -68,7 +68,7 @@ def test_the_manual():
     assert not found, "\n".join(found)
 
 
-def test_the_messages():
+def test_kubectl_edits_advised_in_messages_set_the_flux_field_manager():
     sources = {file: file.read_text() for file in (ROOT / "controller").rglob("*.py")}
     found = [
         f"{file.relative_to(ROOT)}: {fault}"
@@ -91,22 +91,23 @@ def test_the_messages():
         ("what `kubectl patch` wrote", 0),
     ],
 )
-def test_the_check_finds_advice_that_a_tool_would_undo(text, count):
+def test_page_check_flags_kubectl_edits_that_argo_cd_or_flux_would_undo(text, count):
     assert len(list(faults(text))) == count
 
 
-def test_the_check_reads_a_message_across_lines_and_fields():
+def test_message_check_finds_command_in_multiline_f_string():
     source = 'fail(f"run kubectl -n {namespace} "\n f"label lldapuser {name} a=b")'
     assert len(list(message_faults(source))) == 1
 
 
-def test_no_message_recommends_a_command_without_the_plugin():
+def test_messages_recommend_kubectl_plugin_instead_of_lldap_operator_binary():
     old = re.compile(rf"(?:[Rr]un|with|;|,) `?lldap-operator (?:{'|'.join(COMMANDS)})\b")
     found = [
         f"{file.relative_to(ROOT)}: {text}"
         for file in (ROOT / "controller").rglob("*.py")
         for text in messages(file.read_text())
         if old.search(text) and "\n" not in text
-        if "To free only the objects" not in text  # That is what the plugin cannot do.
+        # This message has to name the binary, because the plugin cannot do what it advises.
+        if "To free only the objects" not in text
     ]
     assert not found

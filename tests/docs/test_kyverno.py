@@ -1,4 +1,4 @@
-"""The Kyverno patterns: who gets into the default group."""
+"""Tests the sample Kyverno policy that adds each new user to a default group."""
 
 from controller.api import LLDAP_USER
 from sandbox.apiserver import cel
@@ -14,7 +14,7 @@ from tests.support.migration import apply_object
 APP = "app.kubernetes.io/name"
 
 
-def test_whoever_becomes_a_user_is_in_the_default_group():
+def test_default_group_policy_adds_new_user_to_the_default_group():
     spec = policy("default-group")["spec"]
     place = spec["matchConstraints"]["namespaceSelector"]["matchLabels"]
     assert place == {"kubernetes.io/metadata.name": "people"}
@@ -39,7 +39,7 @@ def test_whoever_becomes_a_user_is_in_the_default_group():
     assert Directory(bed).members("everybody") == set()
 
 
-def test_deleting_a_membership_of_the_former_name_takes_nobody_out():
+def test_user_stays_in_default_group_when_membership_with_old_name_is_deleted():
     bed = Bed()
     bed.group("everybody")
     bed.user("alice")
@@ -57,7 +57,8 @@ def test_deleting_a_membership_of_the_former_name_takes_nobody_out():
     assert "removeUserFromGroup" not in bed.mutations()
 
 
-def test_no_background_scan_deletes_the_memberships():
+def test_default_group_policy_has_synchronize_disabled():
+    """With synchronize, a background scan by Kyverno could delete the generated memberships."""
     assert policy("default-group")["spec"]["evaluation"]["synchronize"] == {"enabled": False}
 
 

@@ -1,4 +1,4 @@
-"""The Kyverno patterns and the manifests for other tools on a real API server."""
+"""Tests the sample manifests for Kyverno and External Secrets on a real API server."""
 
 from dataclasses import dataclass, field
 from typing import Any
@@ -38,7 +38,7 @@ PLACES = {
 
 @pytest.fixture(scope="module")
 def server():
-    """A server of this module's own, with our kinds and those of Kyverno and External Secrets."""
+    """Start an API server with the CRDs of this project, Kyverno and External Secrets."""
     with real_plane_of_its_own() as plane:
         for folder in (ROOT / "deploy" / "crds", *OTHERS):
             plane.install(folder)
@@ -52,7 +52,7 @@ def admin(server):
 
 
 @pytest.mark.parametrize("path", MANIFESTS, ids=lambda path: path.stem)
-def test_the_manifests_fit_the_schemas_of_those_who_read_them(path, admin):
+def test_kyverno_and_external_secrets_examples_pass_strict_schema_validation(path, admin):
     for document in yaml.safe_load_all(path.read_text()):
         at = f"/apis/{document['apiVersion']}/{PLACES[document['kind']]}"
         answer = admin.call("POST", at, document, dryRun="All", fieldValidation="Strict")
@@ -68,10 +68,11 @@ def test_the_manifests_fit_the_schemas_of_those_who_read_them(path, admin):
 
 
 def as_admission_policy(found):
-    """A ValidatingPolicy as Kubernetes' own kind, with its binding."""
+    """Convert a Kyverno ValidatingPolicy to a ValidatingAdmissionPolicy and its binding."""
     spec = dict(found["spec"])
     actions = spec.pop("validationActions")
-    spec.pop("evaluation", None)  # Kyverno's own
+    # Only Kyverno knows the field `evaluation`.
+    spec.pop("evaluation", None)
     name = found["metadata"]["name"]
     version = "admissionregistration.k8s.io/v1"
     return [
@@ -92,7 +93,10 @@ def as_admission_policy(found):
 
 @dataclass(frozen=True)
 class Case:
-    """Somebody of `groups` writes an object; the policy `says` something against it, or nothing."""
+    """An object that a user in the Kubernetes groups `groups` writes.
+
+    `says` is a part of the policy's denial message, or empty if the policy admits the object.
+    """
 
     policy: str
     kind: Kind
@@ -165,7 +169,7 @@ CASES = [
 
 DENIED = [case for case in CASES if case.says]
 
-# Objects that are older than the policies, and that the tenant could not create now.
+# The objects in OLD are created before the policies, which would not let the tenant create them.
 UNTIL = {"userName": "alice", "groupName": "vpn", "expiresAt": "2040-06-30"}
 OLD = {
     "group": _group("team-x", "devs", "must begin with team-x."),
@@ -195,7 +199,7 @@ DENIED_UPDATES = [
 
 @pytest.fixture(scope="module")
 def guarded(server):
-    """With namespaces, objects that are older than the policies, and the policies."""
+    """Create the namespaces and the objects in OLD, and then install the validating policies."""
     with admin_of(server) as admin, server.session(server.admin) as session:
         for name in {case.namespace for case in CASES}:
             answer = admin.call("POST", "/api/v1/namespaces", {"metadata": {"name": name}})
@@ -222,7 +226,7 @@ def session(guarded):
 
 
 def as_tenant(plane, session, case):
-    """The tenant, in the one group of the case."""
+    """Return an API client that impersonates the tenant, in the case's Kubernetes group if any."""
     session.headers["Impersonate-User"] = plane.tenant.name
     for group in case.groups:
         session.headers["Impersonate-Group"] = group
@@ -236,7 +240,9 @@ def assert_denied(answer, case):
 
 
 @pytest.mark.parametrize("case", CASES, ids=str)
-def test_who_may_write_what(case, guarded, session):
+def test_sample_policies_allow_or_deny_creation_by_group_name_and_secret_name(
+    case, guarded, session
+):
     answer = as_tenant(guarded, session, case).create(case.kind, case.new("new"), dryRun="All")
     if case.says:
         assert_denied(answer, case)
@@ -244,7 +250,7 @@ def test_who_may_write_what(case, guarded, session):
         assert answer.status == 201, answer.body
 
 
-def test_the_policies_let_the_manifests_of_the_guides_pass(guarded, session, admin):
+def test_sample_policies_admit_manifests_from_the_guides(guarded, session, admin):
     admin.call("POST", "/api/v1/namespaces", {"metadata": {"name": "auth"}})
     kinds = {kind.kind: kind for kind in KINDS}
     texts = [block.text for block in blocks(DOCS / "start.md") if "username: bob" in block.text]
@@ -262,17 +268,17 @@ def update(api, name, change):
 
 
 @pytest.mark.parametrize(("name", "change"), DENIED_UPDATES, ids=str)
-def test_an_update_does_not_get_around_a_policy(name, change, guarded, session):
+def test_sample_policies_deny_updates_that_would_bypass_their_rules(name, change, guarded, session):
     assert_denied(update(as_tenant(guarded, session, OLD[name]), name, change), OLD[name])
 
 
-def test_a_keeper_may_rename_a_kept_group(guarded, session):
+def test_reserved_group_may_be_renamed_by_its_authorized_kubernetes_group(guarded, session):
     keeper = as_tenant(guarded, session, _group("team-x", "vpn", "", "hr-admins"))
     assert update(keeper, "kept-group", {"displayName": "team-x.vpn"}).ok
 
 
-def test_no_policy_holds_up_a_lock_out_even_while_kyverno_is_down(guarded, session, admin):
-    """Each policy is also a webhook here, as Kyverno registers it, whose Service is missing."""
+def test_sample_policies_allow_revoking_access_even_while_kyverno_is_down(guarded, session, admin):
+    """To simulate the outage, register each policy as a webhook whose Service does not exist."""
     path = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations"
     webhooks = [
         {
@@ -306,7 +312,7 @@ def test_no_policy_holds_up_a_lock_out_even_while_kyverno_is_down(guarded, sessi
 
 
 @pytest.mark.parametrize("name", OLD)
-def test_an_object_that_is_older_than_the_policy_can_be_deleted(name, guarded, session):
+def test_noncompliant_object_created_before_the_policy_can_be_deleted(name, guarded, session):
     case = OLD[name]
     api, obj = as_tenant(guarded, session, case), case.new(f"{name}-to-delete")
     finalizers = {"metadata": {"finalizers": [case.kind.finalizer, "example.org/another"]}}
@@ -318,8 +324,11 @@ def test_an_object_that_is_older_than_the_policy_can_be_deleted(name, guarded, s
     assert api.get(case.kind, metadata["namespace"], metadata["name"]).status == 404
 
 
-def test_the_generating_expression_is_one_for_kubernetes_cel(admin):
-    """Its types are checked when it is admitted; `generator` is Kyverno's and is left out."""
+def test_default_group_expression_compiles_as_kubernetes_cel(admin):
+    """The API server compiles the expression when it admits a ValidatingAdmissionPolicy.
+
+    The call of `generator` is left out, because only Kyverno provides that variable.
+    """
     pattern = policy("default-group")["spec"]
     checked = {
         "metadata": {"name": "default-group"},

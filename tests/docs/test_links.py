@@ -1,4 +1,4 @@
-"""Every page is in the navigation, every link leads somewhere, and the site can be built."""
+"""Tests the manual's navigation and links, and that mkdocs builds the site."""
 
 import re
 import subprocess
@@ -11,9 +11,9 @@ from tests.support.docpages import DEVELOPER_READMES, DOCS, ROOT, anchors, links
 
 CONFIG = ROOT / "mkdocs.yml"
 OUTSIDE = re.compile(r"https?://")
-# What a browser fetches by itself; other links are there to be followed.
+# This matches the URLs that a browser loads automatically, such as scripts, images and styles.
 LOADED = re.compile(r"""<(?:(?:script|img|iframe)[^>]* src|link[^>]* href)=["']?([^"' >]+)""")
-# Documents of the repository that people read beside the site.
+# The links in these documents are checked too, although the files are outside docs/.
 BESIDE = [ROOT / name for name in ("README.md", "CONTRIBUTING.md", "SECURITY.md", "CHANGELOG.md")]
 BESIDE += [ROOT / "deploy/README.md", *DEVELOPER_READMES]
 KNOWN_HOSTS = {
@@ -36,7 +36,7 @@ def in_navigation(entries):
                 yield from in_navigation(value)
 
 
-def test_every_page_for_users_is_in_the_navigation_once():
+def test_each_user_page_appears_once_in_mkdocs_navigation():
     config = yaml.safe_load(CONFIG.read_text())
     listed = list(in_navigation(config["nav"]))
     assert sorted(listed) == sorted(set(listed))
@@ -48,8 +48,8 @@ def test_every_page_for_users_is_in_the_navigation_once():
 
 
 @pytest.mark.slow
-def test_a_browser_loads_nothing_of_the_site_from_elsewhere(tmp_path):
-    # Not --quiet: with it mkdocs sees no warning, and so is not strict.
+def test_built_site_loads_no_resources_from_external_hosts(tmp_path):
+    # Do not add --quiet. It suppresses the warnings that make --strict fail.
     command = ["-m", "mkdocs", "build", "--strict", "-f", CONFIG, "-d", tmp_path]
     built = subprocess.run([sys.executable, *command], capture_output=True, text=True, check=False)
     assert built.returncode == 0, built.stderr
@@ -72,7 +72,7 @@ def assert_runbooks_are_one_page(built):
 
 
 @pytest.mark.parametrize("page", [*pages(), *BESIDE], ids=lambda page: str(page.relative_to(ROOT)))
-def test_links_lead_to_pages_files_and_headings(page):
+def test_links_point_to_existing_files_and_headings_or_known_hosts(page):
     broken = [link for link in links(page) if not leads_somewhere(page, link)]
     assert not broken
 
@@ -91,7 +91,7 @@ def leads_somewhere(page, link):
 
 
 @pytest.mark.parametrize("page", pages(), ids=lambda page: str(page.relative_to(ROOT)))
-def test_a_page_has_one_title_and_it_comes_first(page):
+def test_each_page_starts_with_a_title(page):
     lines = [line for line in page.read_text().splitlines() if not line.startswith("<!--")]
     first = next(line for line in lines if line)
     assert first.startswith("# ")

@@ -1,4 +1,7 @@
-"""The manual's operator as two replicas on a real API server, with the page's permissions."""
+"""Tests the example operator of docs/own-operator.md.
+
+It runs as two replicas on a real API server, with the permissions that the page lists.
+"""
 
 import json
 import re
@@ -34,7 +37,7 @@ LEADS = 'leader_election_master_status{name="hook-operator"} 1.0'
 
 
 class HookService(BaseHTTPRequestHandler):
-    """The first part of a path tells which replica calls."""
+    """A fake of the service that stores hooks. The first path segment names the calling replica."""
 
     def answer(self):
         _, replica, key = self.path.split("/", 2)
@@ -148,7 +151,7 @@ def bed(tmp_path):
 
 @pytest.mark.slow
 @pytest.mark.envtest
-def test_two_replicas_wait_for_caches_follow_a_secret_and_hand_over(bed, tmp_path):
+def test_example_operator_waits_for_caches_watches_secrets_and_fails_over(bed, tmp_path):
     bed.hook("first")
     bed.all_answer("/readyz", "[-] Secret: cannot be listed")
     bed.all_answer("/readyz?verbose", "[+] Hook")
@@ -158,7 +161,8 @@ def test_two_replicas_wait_for_caches_follow_a_secret_and_hand_over(bed, tmp_pat
     bed.permit()
     bed.all_answer("/readyz", "ok\n")
 
-    # The reason is terminal, so only the watch of Secrets leads from one message to the next.
+    # SecretNotFound is not retried, so each new message shows that the watch on Secrets caused a
+    # reconcile.
     bed.shows("SecretNotFound", "default/t does not exist")
     bed.secret()
     bed.shows("SecretNotFound", "has no key token")
@@ -199,19 +203,21 @@ def test_two_replicas_wait_for_caches_follow_a_secret_and_hand_over(bed, tmp_pat
     assert not re.search("Traceback|hunter", events + (tmp_path / "log").read_text())
 
 
-def test_the_page_has_the_whole_example_which_is_short():
+def test_page_shows_complete_example_script_of_at_most_fifty_lines():
     assert SCRIPT.read_text() == EXAMPLE
     assert sum(map(bool, EXAMPLE.splitlines())) <= 50
 
 
-def test_the_page_lists_every_setting_and_variable():
+def test_page_lists_every_harness_setting_and_environment_variable():
     listed = re.findall(r"`(\w+)`", "".join(row.split("|")[1] for row in table_rows("setting")))
     assert sorted(listed) == sorted(each.name for each in fields(HarnessConfig))
     assert all(f"`{name.upper()}`" in PAGE.read_text() for name in VARIABLES)
 
 
 @pytest.mark.parametrize(("timeout", "error"), [(8, NotLeader), (12, NotLeader), (15, ValueError)])
-def test_a_timeout_that_can_never_fit_is_an_error(timeout, error, tmp_path, monkeypatch):
+def test_check_lease_raises_value_error_if_timeout_can_never_fit_in_lease(
+    timeout, error, tmp_path, monkeypatch
+):
     kubeconfig = {
         "current-context": "a",
         "contexts": [{"name": "a", "context": {"cluster": "a", "user": "a"}}],

@@ -1,4 +1,4 @@
-"""The functions and tests that docs/reconcilers.md links exist in the linked files."""
+"""Tests that the functions and tests which docs/reconcilers.md links to exist."""
 
 import ast
 import re

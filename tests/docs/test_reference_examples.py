@@ -1,4 +1,4 @@
-"""What the generated page of each kind shows."""
+"""Tests the examples and field descriptions on the generated reference page of each kind."""
 
 from dataclasses import replace
 
@@ -13,7 +13,7 @@ from tests.support.docpages import DOCS, blocks
 from tests.support.migration import apply_object
 
 
-def test_the_examples_become_ready_together():
+def test_reference_page_examples_become_ready_when_applied_together():
     bed = Bed()
     bed.admin.post("/api/v1/namespaces", {"metadata": {"name": "people"}})
     bed.user("bob", namespace="people")
@@ -30,7 +30,7 @@ def test_the_examples_become_ready_together():
     ("minimum", "maximum", "words"),
     [(0, None, "at least 0"), (None, 0, "at most 0"), (1, 9, "at least 1; at most 9")],
 )
-def test_a_number_shows_its_bounds(minimum, maximum, words):
+def test_reference_page_shows_minimum_and_maximum_of_integer_field(minimum, maximum, words):
     field = replace(
         LLDAP_GROUP.spec.fields[0], type=Integer(format="int32", minimum=minimum, maximum=maximum)
     )

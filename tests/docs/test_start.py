@@ -1,4 +1,4 @@
-"""The pages that bring in an existing lldap do no harm, alone or together."""
+"""Tests the start page and the guides that adopt an existing lldap, alone and in combination."""
 
 import html
 import itertools
@@ -35,7 +35,7 @@ needs_kubectl = pytest.mark.skipif(not KUBECTL, reason=NO_KUBECTL)
 
 
 def after_the_steps(page):
-    """The first heading after the numbered ones."""
+    """Return the first heading that follows the page's numbered steps."""
     return re.search(r"^## \d.*?^(## \D[^\n]*)", page.read_text(), re.MULTILINE | re.DOTALL)[1]
 
 
@@ -44,17 +44,19 @@ def commands_of(page, stop=""):
     end = lines.index(stop) if stop else len(lines)
     run = (b for b in blocks(page) if b.language == "sh" and not b.not_run and b.line < end)
     typed = "".join(block.text for block in run).replace("\\\n", "")
-    typed = re.sub(r"=[<$]\((openssl|printf) [^;&)]*\)", "", typed)  # These are a Secret's values.
+    # Substitutions that only supply a Secret's value do not count as separate commands.
+    typed = re.sub(r"=[<$]\((openssl|printf) [^;&)]*\)", "", typed)
     assert not re.search(r"[;&|`(]", typed), "each line is one command"
     return typed.splitlines()
 
 
-def test_twelve_commands_and_no_word_of_tenants_lead_to_a_connected_authelia():
+def test_start_page_connects_authelia_in_at_most_twelve_commands():
+    """The page also avoids the multi-tenant terms invitation, instance and successor."""
     assert len([*commands_of(START, ADD), "the upgrade of Authelia's chart"]) <= 12
     assert not re.search("invit|instance|successor", START.read_text(), re.IGNORECASE)
 
 
-def test_twenty_commands_lead_from_no_image_and_no_lldap_to_three_people_and_authelia():
+def test_quickstart_from_scratch_takes_at_most_twenty_commands():
     commands = commands_of(DOCS / "run/image.md") + commands_of(QUICK_START)
     commands += [*commands_of(START, ADOPT), "the upgrade of Authelia's chart"]
     commands.remove("read -rs PASSWORD")
@@ -62,21 +64,22 @@ def test_twenty_commands_lead_from_no_image_and_no_lldap_to_three_people_and_aut
     assert len(commands) <= 20
 
 
-def test_the_picture_shows_the_commands_of_the_readme():
+def test_readme_picture_shows_the_current_commands():
     drawn = " ".join(html.unescape(re.sub("<[^>]*>", "", PICTURE.read_text())).split())
     assert [each for each in SHOWN if each not in drawn] == [], "run make picture"
 
 
-def test_the_start_page_and_the_application_guide_tell_authelia_the_same():
+def test_start_page_and_application_guide_use_identical_authelia_filter():
     filter_of_guide = guide_block("users_filter").partition("users_filter: ")[2]
     assert re.sub(r'\\\n +|"\n?', "", filter_of_guide) == authelia_values()["users_filter"]
 
 
 @pytest.mark.slow
 @needs_kubectl
-def test_a_reader_sees_what_the_start_page_shows(tmp_path):
+def test_start_page_commands_produce_the_documented_output(tmp_path):
     bed = Bed()
-    # doctor looks for the policies, and proves a password with lldap's real key stretching.
+    # doctor checks that the admission policies are installed, and verifies a password with lldap's
+    # real key stretching (Argon2), so the bed needs both.
     bed.lldap, bed.stretch = Lldap(bed.clock, admin_password=ADMIN_PASSWORD), Argon2(permits=1)
     for path, document in policies():
         bed.admin.post(path, document)
@@ -92,7 +95,7 @@ def test_a_reader_sees_what_the_start_page_shows(tmp_path):
 @pytest.mark.slow
 @needs_kubectl
 @pytest.mark.parametrize("order", list(itertools.permutations(STEPS)), ids=", ".join)
-def test_nobody_loses_access_in_any_order_of_the_pages(order, tmp_path):
+def test_existing_users_keep_access_when_guides_are_followed_in_any_order(order, tmp_path):
     with household(tmp_path) as reader:
         for page in order:
             STEPS[page](reader)
@@ -107,7 +110,7 @@ def test_nobody_loses_access_in_any_order_of_the_pages(order, tmp_path):
 
 @pytest.mark.slow
 @needs_kubectl
-def test_backing_out_leaves_lldap_as_it_was(tmp_path):
+def test_back_out_steps_restore_original_lldap_contents(tmp_path):
     (back_out,) = (block for block in blocks(START) if "get crd" in block.text)
     with household(tmp_path) as reader:
         reader.go(START, start=ADOPT, stop=ADD)
@@ -125,7 +128,7 @@ def test_backing_out_leaves_lldap_as_it_was(tmp_path):
 
 @pytest.mark.slow
 @needs_kubectl
-def test_a_person_who_is_no_longer_managed_keeps_her_password_and_groups(tmp_path):
+def test_user_keeps_password_and_groups_when_no_longer_managed(tmp_path):
     with household(tmp_path) as reader:
         reader.go(START, start=ADOPT, stop=REMOVE)
         assert not reader.bed.exists("LldapUser", "carol", "people")
@@ -134,7 +137,7 @@ def test_a_person_who_is_no_longer_managed_keeps_her_password_and_groups(tmp_pat
         reader.assert_unharmed("after the deletion delay")
 
 
-def test_an_installation_changes_to_the_setup_for_one_admin_as_the_settings_page_says():
+def test_switching_to_one_admin_setup_keeps_built_in_group_members():
     bed, group = Bed(), "default--lldap-password-manager"
     for name in ("people", "auth"):
         bed.admin.post("/api/v1/namespaces", {"metadata": {"name": name}})

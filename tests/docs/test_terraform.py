@@ -1,4 +1,7 @@
-"""The move from Terraform: what would stay in its state is destroyed by its next run."""
+"""Tests the commands in docs/move/from-terraform.md that remove resources from Terraform's state.
+
+Terraform's next run would destroy any lldap resource that these commands leave in the state.
+"""
 
 import os
 import subprocess
@@ -20,7 +23,7 @@ random_password.people["module.a.lldap_user.x"]
 module.lldap_users.random_password.lldap_admin
 module.teams["x.lldap_user.y"].random_password.each["z"]
 """
-# As `terraform`: lists a state, and writes down which addresses it is to forget.
+# This fake `terraform` lists the state in all.txt, and records the addresses given to `state rm`.
 STUB = """#!/bin/sh
 case "$1 $2" in
 "state list") cat all.txt ;;
@@ -30,7 +33,7 @@ esac
 """
 
 
-def test_the_commands_forget_each_resource_of_lldap_and_no_other(tmp_path):
+def test_migration_commands_remove_exactly_the_lldap_resources_from_terraform_state(tmp_path):
     (tmp_path / "terraform").write_text(STUB)
     (tmp_path / "terraform").chmod(0o755)
     (tmp_path / "all.txt").write_text("".join(sorted((OURS + OTHERS).splitlines(keepends=True))))

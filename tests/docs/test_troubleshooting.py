@@ -1,4 +1,4 @@
-"""Whoever meets a reason, an event or an alert finds a page that says what to do."""
+"""Tests that the reasons, log fields, files, variables and metrics named in the manual exist."""
 
 import json
 import logging
@@ -14,7 +14,7 @@ PATH = re.compile(r"`([\w./-]+/[\w.-]+\.(?:py|md|yaml|yml))`")
 OF_THE_CODE = [ROOT / "CONTRIBUTING.md", DOCS / "architecture.md"]
 
 
-def test_the_reasons_that_the_page_leads_on_from_exist():
+def test_troubleshooting_page_lists_only_existing_condition_reasons():
     cells = re.findall(
         r"^\| (`[A-Z][a-z].*?) \|", prose(PAGE).partition("## Logs")[0], flags=re.MULTILINE
     )
@@ -23,7 +23,7 @@ def test_the_reasons_that_the_page_leads_on_from_exist():
     assert listed <= set(Reason)
 
 
-def test_the_page_lists_the_fields_of_the_json_log():
+def test_logs_page_lists_the_fields_of_the_json_log():
     resource = Resource({"kind": "LldapUser", "metadata": {"name": "a", "namespace": "b"}})
     error = (ValueError, ValueError(), None)
     record = logging.makeLogRecord({**about(resource, "Verified"), "name": "x", "exc_info": error})
@@ -36,7 +36,7 @@ def test_the_page_lists_the_fields_of_the_json_log():
     assert listed == list(json.loads(JsonFormatter().format(record)))
 
 
-def test_pages_about_the_code_name_files_that_are_there():
+def test_contributing_and_architecture_pages_name_only_existing_files():
     named = {path for page in OF_THE_CODE for path in PATH.findall(page.read_text())}
     assert named
     assert not [path for path in named if not (ROOT / path).is_file()]
@@ -63,7 +63,7 @@ OF_LLDAP_AND_TESTS = {
 SUFFIX = re.compile(r"_(?:bucket|sum|count)$")
 
 
-def test_pages_name_variables_and_metrics_that_there_are():
+def test_pages_name_only_variables_and_metrics_listed_in_the_reference():
     known = {name for page in LISTS for name in NAMES.findall(page.read_text())}
     others = [page for page in pages() if page not in LISTS]
     named = {name for page in others for name in NAMES.findall(page.read_text())}

@@ -1,4 +1,4 @@
-"""Every command and every manifest of every page is run and applied, in the page's order."""
+"""Runs the commands and applies the manifests of the manual's pages, in each page's order."""
 
 from base64 import b64decode
 
@@ -31,7 +31,7 @@ def all_blocks():
 @pytest.mark.slow
 @pytest.mark.skipif(not KUBECTL, reason=NO_KUBECTL)
 @pytest.mark.parametrize("page", HERE, ids=lambda page: str(page.relative_to(ROOT)))
-def test_a_reader_gets_through_the_page(page, tmp_path):
+def test_commands_and_manifests_of_each_page_run_successfully_in_order(page, tmp_path):
     with walk(tmp_path, setup=setup_of(page)) as started:
         reader = Reader(started.bed, started.shell)
         # The README's installation needs a Deployment, so test_cluster_walks.py runs that part.
@@ -41,7 +41,7 @@ def test_a_reader_gets_through_the_page(page, tmp_path):
 
 @pytest.mark.slow
 @pytest.mark.skipif(not KUBECTL, reason=NO_KUBECTL)
-def test_the_commands_for_a_reset_print_no_password_if_the_reset_is_ignored(tmp_path):
+def test_documented_reset_commands_print_no_password_if_reset_is_ignored(tmp_path):
     page = DOCS / "reference/commands.md"
     (reset,) = (each.text for each in blocks(page) if "passwordResetAt" in each.text)
     with walk(tmp_path, setup=setup_of(page)) as reader:
@@ -58,16 +58,16 @@ def test_the_commands_for_a_reset_print_no_password_if_the_reset_is_ignored(tmp_
         assert (code, password.decode() in output) == (1, False)
 
 
-def test_what_is_not_run_says_why():
+def test_code_blocks_marked_not_run_give_a_reason():
     exceptions = [block for block in all_blocks() if block.language in RUN and block.not_run]
     assert all(len(block.not_run) > 10 for block in exceptions)
 
 
-def test_blocks_have_a_language_that_says_whether_they_are_run():
+def test_code_blocks_are_tagged_sh_yaml_text_or_python():
     assert {block.language for block in all_blocks()} <= RUN | {"text", "python"}
 
 
-def test_a_file_that_readers_save_is_used_by_a_command_that_follows():
+def test_yaml_file_saved_from_a_page_is_used_by_a_later_command():
     for page in [*pages(), ROOT / "README.md"]:
         found = list(blocks(page))
         for number, block in enumerate(found):
@@ -77,7 +77,7 @@ def test_a_file_that_readers_save_is_used_by_a_command_that_follows():
                 assert any(f" {name}" in text for text in later), str(block)
 
 
-def test_a_manifest_of_a_guide_has_a_file_name_and_a_namespace():
+def test_manifests_in_guides_have_a_file_name_and_a_namespace():
     for block in all_blocks():
         if block.language == "yaml" and block.page.parent.name in {"guides", "move", "run"}:
             for document in our_objects(block):

@@ -1,4 +1,4 @@
-"""An admin who reads messages, and types the commands in them."""
+"""Provides a test bed that simulates an admin who runs the commands that messages advise."""
 
 import inspect
 import re
@@ -23,9 +23,10 @@ COMMAND = re.compile(r"(?<=`)kubectl [^`]+(?=`)|(?<=: )\w[^:]* \| kubectl lldap 
 
 
 class AdviceBed(CliBed):
-    """Has the people of CliBed, and erin of `club`, who have no objects.
+    """A CliBed whose lldap also has the account erin and the group club, both without objects.
 
-    The plugin runs in this process, so that it shares the bed's clock. All else runs in a shell.
+    The kubectl plugin runs in this process, so that it shares the bed's clock. All other commands
+    run in a shell.
     """
 
     def __init__(self, bed, folder, monkeypatch):
@@ -46,11 +47,15 @@ class AdviceBed(CliBed):
         self.apply()
 
     def _noting(self, build):
-        """Note which lines of the source ask for a command, so that no row can claim another's."""
+        """Wrap a shlex function to record the source lines that each command is built from.
+
+        This keeps a row of table.py from passing with a command that other code has advised.
+        """
 
         def noted(words):
             text, frame = build(words), inspect.currentframe()
-            pattern = re.escape(text.partition(" --output")[0])  # The plugin may change the folder.
+            # Leave --output out of the pattern, because the plugin may print another folder.
+            pattern = re.escape(text.partition(" --output")[0])
             while frame := frame.f_back:
                 self.built[frame.f_code.co_filename, frame.f_lineno].add(pattern)
             return text
@@ -64,10 +69,11 @@ class AdviceBed(CliBed):
 
     def run(self, line):
         code, said = self.type(line if line.startswith("kubectl ") else f"{PLUGIN} {line}")
-        return Outcome(code, said, "", said)  # The shell does not keep the streams apart.
+        # The shell merges stdout and stderr, so all output is reported as stdout.
+        return Outcome(code, said, "", said)
 
     def type(self, command):
-        """Return the exit code and both streams."""
+        """Run a command, and return its exit code and its combined stdout and stderr."""
         if command.startswith(PLUGIN):
             ran = self._run_plugin(command)
             code, self.said = ran.code, ran.said

@@ -1,6 +1,6 @@
-"""Steps for advice about the operator's Deployment, which needs a real API server.
+"""Provides the steps for testing advice about the operator's Deployment on a real API server.
 
-No kubelet runs, so the shell's stand-ins answer `kubectl logs` and `kubectl exec`.
+No kubelet runs, so the test shell simulates `kubectl logs` and `kubectl exec`.
 """
 
 import os
@@ -24,7 +24,7 @@ CLUSTER_ROLE = f"/apis/rbac.authorization.k8s.io/v1/clusterroles/{HOME}"
 
 
 def install(plane):
-    """Apply the raw manifest. Its Pod never starts, and nor does that of lldap."""
+    """Apply the raw manifest, and create Pods for the operator and lldap that never start."""
     plane.kubectl("apply", "--server-side", "-f", str(DEPLOY / "install-one-admin.yaml"))
     keys = f"--from-literal=password={ADMIN_PASSWORD}", f"--from-literal=hash-key={'k' * 32}"
     plane.kubectl("-n", HOME, "create", "secret", "generic", HOME, *keys)
@@ -40,7 +40,7 @@ def install(plane):
 
 @contextmanager
 def connected(admin, plane):
-    """Let the admin's plugin find the operator on that server."""
+    """Point the admin's kubectl and plugin at the real API server `plane`."""
     shutil.copy(plane.write_kubeconfig(plane.admin), admin.kubeconfig)
     folder = admin.kubeconfig.parent
     environ = {"KUBECONFIG": str(admin.kubeconfig), "PATH": os.environ["PATH"], "HOME": str(folder)}

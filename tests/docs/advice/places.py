@@ -18,7 +18,7 @@ VERBS = (
     "label|logs|patch|replace|rollout|run|scale|set (?:env|image)|top|version|wait"
 )
 SPELT_OUT = re.compile(rf"kubectl (?:-\S+ (?:\S+ )?)*(?:lldap ([\w{{}}-]+)|({VERBS}|{{}})(?!\w))")
-# These write the reference, --help and the comments of manifests, and no message.
+# These modules are skipped. They hold reference pages, --help and manifest comments, not messages.
 NO_MESSAGES = re.compile(
     r"__main__|api/(names|reasons|reference|user)|telemetry/events|"
     r"commands/generate/\w+|commands/flags/(?!values)\w+"
@@ -29,12 +29,16 @@ class Place(NamedTuple):
     file: str
     line: int
     pattern: str = ""
-    """What the message has, if the command is spelt out."""
+    """A regular expression for a command that is spelt out, or empty if a function builds it."""
 
 
 @cache
 def all_places():
-    """Return the places by their names: module, function and verb, and a number for a repeat."""
+    """Return each source location that advises a command, by name.
+
+    A name consists of the module, the function and the command's verb. A repeated name also gets
+    a number.
+    """
     found = []
     for path in sorted((ROOT / "controller").rglob("*.py")):
         module = str(path.relative_to(ROOT / "controller").with_suffix(""))
@@ -56,7 +60,7 @@ def all_places():
 
 
 def places_in(node, function="module"):
-    """Yield the name, the line and the pattern of each place below a node."""
+    """Yield the name, line and pattern of each advised command below an AST node."""
     match node:
         case ast.Expr(value=ast.Constant()):
             return

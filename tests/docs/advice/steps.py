@@ -1,4 +1,7 @@
-"""The words of the table. Each step, message and outcome is a function of an AdviceBed."""
+"""Provides the steps, message readers and outcome checks for the rows of table.py.
+
+Each of them is a function that takes an AdviceBed.
+"""
 
 import re
 from pathlib import Path
@@ -42,7 +45,10 @@ def doctor(admin):
 
 
 def last_output(admin):
-    """For a command that nobody would repeat. Its row needs an outcome."""
+    """Return the output of the last command, for commands that a user would not run twice.
+
+    This cannot show that the complaint has gone, so the row's `outcome` must check the result.
+    """
     return [admin.said]
 
 
@@ -190,7 +196,7 @@ WITHOUT_DATES = lldap_does(accounts.without_dates)
 
 
 def interrupt_first_password(admin):
-    """The operator stops while it sets the password, and an admin sets one before it is back."""
+    """Interrupt the operator as it sets fay's password, set another by hand, and restart it."""
 
     def lose_answer(call, forward):
         admin.bed.lldap.hooks.append(faults.refuse)
@@ -205,7 +211,7 @@ def interrupt_first_password(admin):
 
 
 def reset_too_slowly(admin):
-    """The operator does the reset, but cannot write the status in time."""
+    """Make `reset-password` time out, because the operator cannot write the reset's status."""
     down, transport = status_answer(503, "ServiceUnavailable"), admin.bed.api_transport
     transport.before = lambda call: down if call.path.endswith("/status") else None
     admin.must("reset-password bob --timeout 1", 1)
@@ -274,7 +280,7 @@ def stop_for_a_year(admin):
 
 
 def unreachable_cluster(current="home"):
-    """The plugin and kubectl get a kubeconfig whose server is down."""
+    """Return a step that gives the plugin and kubectl a kubeconfig whose API server is down."""
 
     def step(admin):
         server = {"server": f"http://127.0.0.1:{free_ports(1)[0]}"}
@@ -299,5 +305,5 @@ def write_chart(admin):
 
 
 def imitate_flux(admin):
-    """The tests have no flux program, so only the plugin's side of that pipe is real."""
+    """Define `flux` as a shell function that runs Kustomize, because Flux is not installed."""
     admin.type('flux() { kubectl kustomize "$5"; }')

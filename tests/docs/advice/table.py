@@ -1,4 +1,4 @@
-"""One row for each situation in which a message advises a kubectl command."""
+"""Lists the test cases for each situation in which a message advises a kubectl command."""
 
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
@@ -65,23 +65,23 @@ from tests.support.oneadmin import GROUP, PAST_THE_DELAY, USER
 
 class Row(NamedTuple):
     place: str
-    """A name that places.py gives."""
+    """The source location that advises the command, as `all_places` in places.py names it."""
     given: Sequence[Callable]
     message: Callable
     complaint: str
-    """Words of the message. They have to go, unless the command only reads."""
+    """A phrase of the message. It must be gone after the command, unless the command only reads."""
     outcome: Callable
     changes: Sequence[str] = ()
     """The accounts and groups that change in lldap."""
     first: Sequence[Callable] = ()
-    """What the message says to do before the command."""
+    """The steps that the message tells the user to take before the command."""
     then: Sequence[Callable] = ()
-    """What it says to do afterwards, or what the next apply does anyway."""
+    """The steps after the command. Either the message advises them, or they are a routine apply."""
     code: int = 0
     choice: int = 0
-    """Which command to take, if the place gives several."""
+    """The index of the command to run, if the source location advises several."""
     name: str = ""
-    """What the reader puts for NAME."""
+    """The value that replaces the placeholder NAME in the command."""
 
 
 BOB, THREE = ["bob"], ["bob", "carol", "dave"]
@@ -173,7 +173,7 @@ REPAIRS = [
     Row("doctor/undone _report_restore reset-password", RESET_UNDONE, doctor,
         "a reset was undone", prints_password(), BOB),
 
-    # Leaving
+    # Disabling accounts
     Row("policy remaining-login disable",
         [install_warning, edit(deletionPolicy="Retain"),
          run("kubectl -n people delete lldapuser bob --wait=false")],
@@ -220,7 +220,7 @@ REPAIRS = [
     Row("people/users require_active annotate", [cluster("annotate", USER, "bob", "paused")],
         output("disable bob"), "does nothing", is_out(), BOB),
 
-    # Returning
+    # Enabling and recreating accounts
     Row("appliers/applied how_to_settle folder", [DISABLE], output("plan accounts"),
         "stays disabled", prints_password(), BOB, then=[apply], choice=1),
     Row("user/status _describe_lock_out enable", DISABLED_IN_FILE, status(),
@@ -447,7 +447,8 @@ READS_OF_THE_DEPLOYMENT = [
         "port-forward failed", shows("lldap .*Pending")),
 ]
 
-# A command line, words of its refusal, and the command line of somebody who follows them.
+# Each usage error has a wrong command line, a phrase of its error message, and the command line
+# as corrected by following that message.
 BOBS_FILE = "accounts/people/users/bob.yaml"
 USAGE_ERRORS = [
     ("disable bob --output bob.yaml", "Name a folder", "disable bob --output accounts"),

@@ -1,4 +1,4 @@
-"""Each advised kubectl command works as printed, and changes nobody else's access."""
+"""Tests that each advised kubectl command works as printed, and changes no unrelated account."""
 
 import ast
 import re
@@ -71,19 +71,21 @@ def name_of(row):
 @pytest.mark.slow
 @pytest.mark.skipif(not KUBECTL, reason=NO_KUBECTL)
 @pytest.mark.parametrize("row", [*table.REPAIRS, *table.READS], ids=name_of)
-def test_an_advice_works_as_printed(admin, row):
+def test_command_advised_in_a_message_works_as_printed(admin, row):
     follow(admin, row)
 
 
 @pytest.mark.envtest
 @pytest.mark.parametrize("row", ON_A_REAL_SERVER, ids=name_of)
-def test_so_does_an_advice_about_the_deployment(plane, admin, row):
+def test_advised_command_for_operator_deployment_works_as_printed(plane, admin, row):
     with deployment.connected(admin, plane):
         follow(admin, row)
 
 
 @pytest.mark.parametrize(("line", "advice", "corrected"), table.USAGE_ERRORS)
-def test_following_a_usage_error_loses_nothing_of_a_file(admin, line, advice, corrected):
+def test_following_advice_of_usage_error_keeps_existing_file_contents(
+    admin, line, advice, corrected
+):
     before = {each: each.read_text() for each in Path("accounts").rglob("*.yaml")}
     refused = admin.run(line)
     assert (refused.code > 0, advice in refused.said) == (True, True), refused.said
@@ -101,7 +103,7 @@ def test_no_message_or_example_redirects_output_into_a_file():
     assert redirecting == []
 
 
-def test_each_advice_has_a_row():
+def test_each_advised_command_in_source_has_a_row_in_the_test_table():
     assert {row.place for row in ROWS} == set(all_places())
 
 
@@ -115,17 +117,17 @@ def test_each_advice_has_a_row():
         ('def f(): "As kubectl get does."; say("kubectl refuses it")', []),
     ],
 )
-def test_a_new_advice_is_found(source, names):
+def test_source_scanner_finds_literal_and_built_kubectl_commands(source, names):
     assert [name for name, *_ in places_in(ast.parse(source))] == names
 
 
-def test_doctor_advises_no_command_that_a_namesakes_object_would_refuse(admin):
+def test_doctor_advises_no_command_for_retained_account_if_new_object_has_its_name(admin):
     take(admin, [*table.RETAINED, steps.cluster("user", "bob")])
     (finding,) = (each for each in steps.doctor(admin) if "can still log in: bob" in each)
     assert "kubectl" not in finding
 
 
-def test_doctor_does_not_advise_keeping_what_a_disabled_account_was_given(admin):
+def test_doctor_does_not_advise_keeping_group_added_while_account_was_disabled(admin):
     take(
         admin,
         [
@@ -139,7 +141,7 @@ def test_doctor_does_not_advise_keeping_what_a_disabled_account_was_given(admin)
     assert "change stay" not in finding
 
 
-def test_deleting_the_new_group_restores_the_one_in_the_bin_as_not_adopted_says(admin):
+def test_deleting_same_named_lldap_group_as_advised_restores_group_from_recycle_bin(admin):
     take(admin, table.NAMESAKE_OF_BINNED_GROUP)
     assert admin.bed.ready(GROUP, "chess", "team-b") == ("False", "NotAdopted")
     assert "Delete beside the new group under Groups" in admin.bed.message(GROUP, "chess", "team-b")
@@ -147,14 +149,14 @@ def test_deleting_the_new_group_restores_the_one_in_the_bin_as_not_adopted_says(
     assert admin.web_ui.members("chess") == {"tom"}
 
 
-def test_the_command_for_the_first_password_is_not_cut_and_crowds_out_no_note(admin):
+def test_status_message_omits_password_command_when_group_list_is_long(admin):
     groups = [letter * 115 for letter in "abc"]
     take(admin, [*(steps.web_ui("make_group", e, "bob") for e in groups), *table.ENABLED_AGAIN])
     (message,) = steps.status()(admin)
     assert (", ".join(groups) in message, "kubectl" in message) == (True, False)
 
 
-def test_an_invitation_with_manifests_also_frees_an_account_of_an_old_cluster(admin):
+def test_export_invite_lets_account_adopted_from_old_cluster_join_lldap_admin(admin):
     tom = steps.cluster("user", "tom", "team-b", groups=["lldap_admin"])
     take(admin, [*table.ADMIN_FROM_OLD_CLUSTER, tom])
     assert ("Warning", "Adopted") in {each[1:3] for each in admin.bed.events.seen}
