@@ -54,7 +54,11 @@ class Redactor:
         """
         with self._lock:
             values = self._values.setdefault(name, [])
-            if value in values or len(value) < SHORTEST:
+            if len(value) < SHORTEST:
+                return
+            if value in values:
+                # A secret that was rolled back is the newest one again.
+                values.append(values.pop(values.index(value)))
                 return
             values.append(value)
             del values[:-KEPT]

@@ -184,3 +184,11 @@ def test_user_password_is_redacted_from_traceback_without_hiding_object_name(mon
     assert line["stacktrace"].endswith("KeyError: b'[redacted]'")
     assert "team-a/alice" in line["message"]
     assert redact_with_passwords(password) == password, "it is not kept"
+
+
+def test_value_that_is_registered_again_stays_redacted_after_next_rotation():
+    redactor = Redactor()
+    for name in ("first", "second", "third", "first", "fourth"):
+        redactor.register("password", f"the-{name}-password")
+    assert redactor.redact("the-first-password") == "[redacted]"
+    assert redactor.redact("the-second-password") == "the-second-password"
