@@ -18,7 +18,9 @@ def other_admins(mirror: Mirror, own_user: str) -> set[str]:
 
 
 def is_last_admin(mirror: Mirror, own_user: str, user_id: str) -> bool:
-    """Return whether the account is the last admin of lldap that is not in the recycle bin.
+    """Return whether the account is an admin, and all other admins are in the recycle bin.
+
+    The operator's own account and disabled accounts are not counted as admins.
 
     An account also counts if the operator noted it as the last admin when it left lldap_admin. That
     is needed when an LldapUser and its LldapMembership are deleted together, because the membership

@@ -41,7 +41,10 @@ class Account:
     user: User
     owner: Resource | None
     active_owner: Resource | None
-    """The account's LldapUser. It is None if there is none, or if it is paused or in dry-run."""
+    """The account's LldapUser, or None if there is none or if it is paused or in dry-run.
+
+    An LldapUser in dry-run is not left out during its own reconcile.
+    """
     named: Mapping[str, str]
     """The names in spec.groups of `active_owner`, keyed by their normalised form."""
     disabled: bool
@@ -71,19 +74,27 @@ class CacheView:
     Its spec counts even in dry-run, so that the preview shows what a real reconcile would do.
     """
     subject_entry: Entry | None = None
-    """The account or group that the reconciled object owns, or would own after this reconcile."""
-    retaining: bool = False
-    """Whether the reconciled object is being deleted while its account or group stays in lldap.
+    """The account or group that the reconciled object owns, or would own after this reconcile.
 
-    An LldapUser then still counts as the account's owner. An LldapGroup counts as already gone.
+    If it is None, the owners of all accounts and groups are looked up in the caches.
+    """
+    retaining: bool = False
+    """Whether the reconciled object is being deleted and leaves its account or group unmanaged.
+
+    An example is deletionPolicy Retain. A move to the recycle bin does not count. While this is
+    set, an LldapUser still counts as its account's owner, but an LldapGroup counts as already gone.
     """
     password_fails: bool = False
     """Whether the dry run of an LldapUser found that replacing the password would fail."""
     admissions: Mapping[str, Resource | None] = field(default_factory=dict)
-    """The results of recent requests to create generated LldapMemberships.
+    """The admission results for generated LldapMemberships that the informer cache may lack.
 
-    The key is `pair(user, group)`. The value is the new object, or None if the API server refused
-    it.
+    The key is `pair(user, group)`. The value is None if the LldapMembership could not be created.
+    Otherwise it counts as admitted, and the value is the LldapMembership or, as a stand-in, its
+    LldapUser. The stand-in is used after a server-side dry run, for example.
+
+    Not every entry comes from a request. `assume_admitted` adds entries for missing objects, and
+    the `access` command adds entries for existing objects instead of caching them.
     """
 
     def of(self, subject: Resource, entry: Entry | None = None) -> Self:
@@ -136,7 +147,10 @@ class CacheView:
         return self.cache.get(LLDAP_GROUP, self.settings.virtual_group_namespace, name)
 
     def active_owner(self, entry: Entry) -> Resource | None:
-        """Return the object that owns the account or group, unless it is paused or in dry-run."""
+        """Return the object that owns the account or group, unless it is paused or in dry-run.
+
+        The object that is being reconciled is returned even in dry-run.
+        """
         owner = self.owner(entry)
         return owner if owner is not None and self.is_active(owner) else None
 

@@ -273,7 +273,7 @@ def _is_undeclared_member(
 def _obstacle(account: AccountFacts, group: GroupFacts) -> Cause | None:
     """Return the cause that keeps the account from joining the group, or None.
 
-    Such a cause never removes an existing member.
+    The caller then changes the verdict from JOIN to KEEP, which does not remove an existing member.
     """
     if account.is_disabled:
         return Cause.DISABLED

@@ -19,11 +19,11 @@ class Admission(enum.Enum):
     """
 
     ADMITTED = enum.auto()
-    """The generated LldapMembership exists."""
+    """The generated LldapMembership exists, passed a server-side dry run, or is assumed to pass."""
     PENDING = enum.auto()
     """The generated LldapMembership has not been created yet."""
     DENIED = enum.auto()
-    """The API server has just refused to create the generated LldapMembership."""
+    """The generated LldapMembership cannot be created, for example because a policy denies it."""
     REPLACED = enum.auto()
     """A person has applied an LldapMembership that takes the place of the generated object."""
 
@@ -41,7 +41,10 @@ class ExplicitMembership(NamedTuple):
 
     resource: Resource
     is_active: bool = True
-    """Whether the LldapMembership is neither paused nor in dry-run."""
+    """Whether the LldapMembership is neither paused nor in dry-run.
+
+    During its own reconcile, the LldapMembership counts as active even in dry-run.
+    """
     has_expired: bool = False
     may_name_user: bool = True
     """Whether objects in the LldapMembership's namespace may add this account to groups."""
@@ -69,7 +72,10 @@ class GroupFacts:
     is_member: bool = False
     owner: Resource | None = None
     is_active: bool = False
-    """Whether the group has an LldapGroup that is neither paused nor in dry-run."""
+    """Whether the group has an LldapGroup that is neither paused nor in dry-run.
+
+    During its own reconcile, the LldapGroup counts as active even in dry-run.
+    """
     is_returning: bool = False
     """Whether the account is a member, and a restored LldapGroup is about to adopt the group."""
     is_built_in: bool = False
@@ -78,7 +84,10 @@ class GroupFacts:
     former_objects: tuple[Resource, ...] = ()
     """The LldapGroups of this built-in group from before LLDAP_VIRTUAL_GROUP_NAMESPACE changed."""
     is_open_to_all: bool = False
-    """Whether no object manages the group and LLDAP_ALLOW_UNMANAGED_REFERENCES is on."""
+    """Whether objects in any namespace may refer to this group although it has no LldapGroup.
+
+    That requires LLDAP_ALLOW_UNMANAGED_REFERENCES. `CacheView.is_open_to_all` has the full rule.
+    """
     joinable_name: str | None = None
     """The normalised name under which the account can join the group now.
 
@@ -88,7 +97,10 @@ class GroupFacts:
     names: tuple[str, ...] = ()
     """The normalised names that refer to this group for this account, including former names."""
     grants: tuple[Grant, ...] = ()
-    """The account's recorded grants for this group that this operator is responsible for."""
+    """The account's grants for this group that this operator is responsible for.
+
+    They come from the record of grants, or are inferred from LldapMemberships if it lacks them.
+    """
     foreign_grants: tuple[Grant, ...] = ()
     """The recorded grants of operators in other clusters or with other instance names."""
     spec_name: SpecName | None = None
@@ -105,7 +117,10 @@ class GroupFacts:
     An upgrade must not remove members, so they stay until the LldapGroup's spec is next edited.
     """
     is_overdue: bool = False
-    """Whether the LldapGroup announced the removal of this member at least a minute ago."""
+    """Whether the LldapGroup announced the removal of this member at least a minute ago.
+
+    A dry run also sets this field, to preview the removal without waiting.
+    """
 
     def accepts(self, namespace: str) -> bool:
         """Return whether users in `namespace` may join the group."""
@@ -183,7 +198,10 @@ class AccountFacts:
     groups: Mapping[int, GroupFacts] = field(default_factory=dict)
     owner: Resource | None = None
     is_active: bool = False
-    """Whether the account has an LldapUser that is neither paused nor in dry-run."""
+    """Whether the account has an LldapUser that is neither paused nor in dry-run.
+
+    During its own reconcile, the LldapUser counts as active even in dry-run.
+    """
     is_disabled: bool = False
     has_disabled_address: bool = False
     is_protected: bool = False
@@ -193,7 +211,10 @@ class AccountFacts:
     namespace.
     """
     is_finalizing: bool = False
-    """Whether the LldapUser is being finalized right now, and its account will stay in lldap."""
+    """Whether this reconcile finalizes the LldapUser and leaves its account unmanaged in lldap.
+
+    It is also set in the dry run of such a deletion. It is false for a move to the recycle bin.
+    """
     is_returning: bool = False
     """Whether an LldapUser that was restored from a backup is about to adopt the account again."""
     is_own_account: bool = False
@@ -207,7 +228,7 @@ class AccountFacts:
     waiting_namespaces: frozenset[str] = frozenset()
     """The namespaces of the LldapUsers that name this account, and so may take it over."""
     joining_blocked: Cause | None = None
-    """The cause that keeps the account from joining any group, or None if it may join groups."""
+    """AWAITS_PASSWORD if the account may join no group until its password is replaced, or None."""
     is_from_other_namespace: bool = False
     """Whether the account was adopted from another namespace without a hand-over or invitation.
 
@@ -220,7 +241,7 @@ class AccountFacts:
     def is_going(self) -> bool:
         """Whether the LldapUser is being deleted without Retain, so the account may lose groups.
 
-        It is false while the LldapUser is paused or in dry-run, and when `is_finalizing` is set.
+        It is false if `is_finalizing` is set, or if the LldapUser is not active (see `is_active`).
         """
         owner = self.owner
         is_deleted = owner is not None and owner.deleting and not says_retain(owner)

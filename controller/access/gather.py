@@ -54,7 +54,8 @@ def gather_facts(
     """Return the facts needed to decide the account's membership in each of `groups`.
 
     The result also covers the included groups that can affect those decisions. `overdue` is a group
-    whose LldapGroup announced the removal of this account at least a minute ago.
+    whose LldapGroup announced the removal of this account at least a minute ago. A dry run passes
+    `overdue` without waiting, to preview that removal.
     """
     found: dict[int, GroupFacts] = {}
     given = {each.id: each for each in groups}

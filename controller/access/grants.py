@@ -53,7 +53,10 @@ class Grant:
     group_id: int
     group_uuid: str
     given: bool = False
-    """True if the operator added the member, false if the account was already in the group."""
+    """Whether the member counts as added by the operator, as opposed to added in lldap's web UI.
+
+    It is true for every includeGroups grant. Deleting an LldapMembership with Retain clears it.
+    """
     shared: bool = False
     """Whether the LldapGroup was in a namespace other than `namespace` when this was recorded."""
     namespace: str = ""
@@ -61,12 +64,14 @@ class Grant:
     by: str = ""
     """The digest of the LldapMembership's name, or the id of the included group.
 
-    It is empty for a name in spec.groups, and after an LldapMembership was deleted with Retain.
+    It is empty for a name in spec.groups, and after an LldapMembership was deleted with Retain. In
+    a SESSION value, it is empty or `LOGOUT_DUE`.
     """
     owner_uid: str = ""
     """The uid that the account's LldapUser had when an LldapMembership's grant was recorded.
 
-    It is empty if that LldapMembership has deletionPolicy Retain. It can also be `ENDED`.
+    It is empty if that LldapMembership has deletionPolicy Retain, or if there was no LldapUser. It
+    is `ENDED` if the grant of an LldapMembership or of spec.groups is marked as ended.
     """
     name: str = ""
     """The group's name as the spec wrote it. This name keeps working after the group is renamed."""

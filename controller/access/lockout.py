@@ -30,7 +30,10 @@ def seems_locked_out(user: User) -> bool:
 
 
 def accounts_to_lock_out(view: CacheView) -> Iterator[User]:
-    """Yield the accounts that are disabled, expired, or past their delay in the recycle bin."""
+    """Yield the accounts that are disabled, expired, or past their delay in the recycle bin.
+
+    LldapUsers that are paused or in dry-run are skipped.
+    """
     names = set(map(lldap_name_of, _disabled_objects(view)))
     for user in filter(None, map(view.mirror.user, names)):
         if view.active_owner(user) is not None:
@@ -41,8 +44,9 @@ def accounts_to_lock_out(view: CacheView) -> Iterator[User]:
 def count_pending_lock_outs(view: CacheView) -> int:
     """Count the accounts that must be locked out but can still log in or are still in a group.
 
-    Paused LldapUsers are counted too. If lldap has not been read yet, as in an outage, the count
-    relies on the status of the LldapUsers alone.
+    An LldapUser is skipped if it is in dry-run, or if its Ready condition already reports Disabled
+    or Expired. Paused LldapUsers are counted too. If lldap has not been read yet, as in an outage,
+    the count relies on the LldapUsers alone.
     """
     mirror = view.mirror
 

@@ -53,7 +53,7 @@ class AccessPlan:
     def missing(self) -> dict[str, Cause]:
         """The names in spec.groups that the account has not joined, each with the cause.
 
-        The cause is NONE if the name refers to no group that the account may join.
+        The cause can be NONE, for example if the name refers to no group that the account may join.
         """
         joined = self.joined_groups
         causes = {name_of(each.group): self.holding_back(each) for each in self.decisions}
@@ -124,7 +124,8 @@ def plan_access(
 
     If `groups` is None, plan for every group that the account is in, has in its record of grants,
     or names in spec.groups. `overdue` is a group whose LldapGroup announced the removal of this
-    account at least a minute ago.
+    account at least a minute ago. A dry run passes `overdue` without waiting, to preview that
+    removal.
     """
     account = view.account(user)
     scope = _with_including_groups(

@@ -128,7 +128,7 @@ def _was_granted(account: Account, group: Group, namespace: str) -> bool:
 
 
 def _was_shared(view: CacheView, user: User, group: Group, namespace: str) -> bool:
-    """Return whether this operator added the account to the built-in group for `namespace`.
+    """Return whether this operator recorded a grant from `namespace` for the built-in group.
 
     Only a grant that was recorded while the group's LldapGroup was in another namespace counts.
     """

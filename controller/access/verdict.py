@@ -82,7 +82,7 @@ class Evaluation(NamedTuple):
     gives_way: bool = False
     """Whether to drop this grant once spec.groups or an LldapMembership has its own grant."""
     through: Group | None = None
-    """The included group through which the account is a member, or None for other grants."""
+    """The included group through which the account is a member or would join, or None."""
     valid_seconds: float | None = None
     """The seconds after which this state expires even if no object changes, or None."""
     is_outdated: bool = False

@@ -35,7 +35,8 @@ from lldap.names import group_key, user_key
 _ACCESS_FIELDS = ("allowedNamespaces", "includeGroups", "exactMembers", "disabled", "expiresAt")
 
 RECOUNT_SECONDS = 10.0
-# Reconciling a large group is expensive, so its recount waits one second for this many members.
+# Reconciling a large group is expensive, so the delay before status.memberCount is updated grows
+# with the group. The delay in seconds is the number of members divided by this value.
 _MEMBERS_PER_SECOND = 20
 
 
@@ -92,7 +93,7 @@ class KindHandler:
     | the spec, the instance or one of our annotations changes, or deletion begins | the object |
     | another client writes the status or the finalizers | the object, at low priority |
     | an LldapMembership is generated for spec.groups | the object, at low priority |
-    | the operator's own write comes back, or nothing relevant changed | nothing |
+    | the operator's own write of the status or the finalizers comes back | not the object |
     | the object is added or removed, or `_relevant_parts` changes | the related objects |
 
     Reflector threads call the handler one at a time, so it must not block. A change that the
@@ -124,6 +125,7 @@ class KindHandler:
         """Enqueue a new object and its related objects.
 
         Related objects are skipped during the initial list, which enqueues every object anyway.
+        They are also skipped for a generated LldapMembership.
         """
         if self._is_foreign(obj):
             return
@@ -302,9 +304,9 @@ class IncludedUserHandler:
     """Enqueues including LldapGroups when an LldapUser is deleted, paused or put into dry-run.
 
     An LldapUser can keep its account out of groups that would add it through includeGroups.
-    Deleting the LldapUser ends that. Pause and dry-run end it in one case: the LldapUser is
-    disabled, but could not lock the account out, for example because the account is protected. An
-    account that waits for its password to be replaced keeps waiting during a pause or dry run.
+    Deleting the LldapUser lifts that block. Pause and dry-run can lift it too, for example if the
+    LldapUser is disabled but could not lock out its protected account. An account that waits for
+    its password to be replaced keeps waiting during a pause or dry run.
     """
 
     def __init__(self, cache: Cache, queues: Queues, mirror: Mirror) -> None:

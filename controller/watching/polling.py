@@ -9,7 +9,6 @@ from controller.process.clock import Clock
 
 SECONDS_PER_READ_SECOND = 100
 """The ratio of the poll interval to the duration of a read, so polls take 1 % of the time."""
-# It may take 3 % if there are photos, which lldap loads even for a list without attributes.
 SECONDS_PER_READ_SECOND_WITH_PHOTOS = 33
 """The ratio of the poll interval to the duration of a read if accounts have photos.
 

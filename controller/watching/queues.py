@@ -28,7 +28,7 @@ PRIORITY_DUE = 100
 PRIORITY_CHANGED = 0
 """The priority of a change in Kubernetes and its follow-up work, which a person may wait for."""
 PRIORITY_WAITED = -50
-"""The priority of changes found in lldap, and of retries after a wait or a lasting failure."""
+"""The priority of most changes found in lldap, and of retries after a wait or a lasting failure."""
 PRIORITY_LISTED = -100
 """The priority of the initial list, of resyncs, and of other work that is not urgent."""
 

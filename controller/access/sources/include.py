@@ -36,7 +36,8 @@ def evaluate(account: AccountFacts, group: GroupFacts, passes_up: PassesUp) -> l
     """Evaluate each name in spec.includeGroups that leads to the account.
 
     A recorded includeGroups grant that no name supports any more is reported as ended. If the
-    LldapGroup is missing, paused or in dry-run, the recorded grants only keep the member.
+    LldapGroup is missing or not active (for example, paused), the recorded grants at most keep the
+    member.
     """
     owner = group.owner
     recorded = {each.by: each for each in group.grants if each.source is Source.INCLUDE}

@@ -96,7 +96,8 @@ def _evaluate_without_object(account: AccountFacts, grant: Grant) -> Evaluation:
     if user is None or not account.is_active:
         return Evaluation(GrantState.KEEP_ONLY, Cause.LEFT_BEHIND, None, grant, grant.namespace)
     if grant.owner_uid in {"", user.uid}:
-        # The LldapMembership had deletionPolicy Retain, or its finalizer was removed by hand.
+        # Nothing points to a restore. Typically the LldapMembership had deletionPolicy Retain, or
+        # its finalizer was removed by hand.
         return _retain(grant)
     if seconds := account.new_for_seconds:
         # The LldapUser was just recreated, as in a restore, so the LldapMembership may follow.

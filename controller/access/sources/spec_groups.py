@@ -20,7 +20,7 @@ def evaluate(account: AccountFacts, group: GroupFacts) -> Evaluation | None:
             return Evaluation(GrantState.ENDED, Cause.USER_DELETED, None, recorded)
         cause = Cause.GROUPS if user or account.is_returning else Cause.LEFT_BEHIND
         return Evaluation(GrantState.KEEP_ONLY, cause, user, recorded, (user or recorded).namespace)
-    # If the LldapUser is deleted without an explicit Retain and its account stays in lldap, the
+    # If the LldapUser is deleted without an explicit Retain and leaves its account unmanaged, the
     # account leaves the groups to which the operator added it through spec.groups.
     gives_back = account.is_finalizing and not says_retain(user) and group.was_given
     if group.spec_name and not gives_back:
