@@ -2,6 +2,7 @@
 
 from pathlib import Path
 
-# Released pages name commands such as `python -m tests.traces`, whose modules now live elsewhere.
-# Python also searches this folder for submodules of `tests`, and finds a forwarder for each there.
+# The manuals of earlier releases give commands such as `python -m tests.traces`, but those modules
+# have moved. Add compat/forwarders to this package's search path, because it has a module under
+# each old name that forwards to the new one.
 __path__.append(str(Path(__file__).parent / "compat" / "forwarders"))

@@ -1,4 +1,4 @@
-"""What every test must leave behind: no thread, no socket."""
+"""Configures pytest for the whole suite, and fails tests that leak a thread or a socket."""
 
 import gc
 import os
@@ -17,7 +17,8 @@ settings.register_profile("default", deadline=None)
 settings.register_profile("ci", deadline=None, derandomize=True)
 settings.load_profile(os.environ.get("HYPOTHESIS_PROFILE", "default"))
 
-# A command without LLDAP_URL looks for an operator, and must never find the developer's own.
+# Without LLDAP_URL, a command looks for an operator in the current cluster. Point KUBECONFIG at a
+# missing file, so that tests never reach the developer's own cluster.
 os.environ["KUBECONFIG"] = "/nonexistent/kubeconfig"
 
 pytest_plugins = [
@@ -32,23 +33,28 @@ pytest_plugins = [
 
 
 def pytest_configure():
-    """Programs that the tests start are to be interrupted, also by a suite in the background.
+    """Make sure that SIGINT can interrupt the programs that tests start.
 
-    A shell without job control lets what it starts with `&` ignore SIGINT, and its children too.
+    A shell without job control starts a background command (`&`) with SIGINT ignored, and child
+    processes inherit that setting. They do not inherit a handler, so install Python's default one.
     """
     if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
         signal.signal(signal.SIGINT, signal.default_int_handler)
 
 
 def pytest_sessionstart():
-    """rbcl does not close a temporary file when it is imported, and Python 3.14 warns of that."""
+    """Import the rbcl library before any test runs, with its ResourceWarning suppressed.
+
+    Importing rbcl leaves a temporary file open. Python 3.14 warns about the file, and the warning
+    would fail the first test that uses the library.
+    """
     with warnings.catch_warnings(action="ignore", category=ResourceWarning):
         ristretto255.load()
 
 
 @pytest.hookimpl(trylast=True)
 def pytest_collection_modifyitems(items):
-    """Files with slow tests first: so no worker has a long one alone in the end."""
+    """Run files with slow tests first, so that the run does not end with only one worker busy."""
     slow = {item.path for item in items if item.get_closest_marker("slow")}
     items.sort(key=lambda item: item.path not in slow)
 
@@ -59,7 +65,7 @@ def pytest_collection_finish():
 
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_makereport():
-    """pytest-xdist ends the run if a test has logged half of a surrogate pair."""
+    """Escape lone surrogates in a test's captured output, because they crash pytest-xdist."""
     report = yield
     report.sections = [
         (name, text.encode(errors="backslashreplace").decode()) for name, text in report.sections
@@ -69,7 +75,7 @@ def pytest_runtest_makereport():
 
 @pytest.fixture(autouse=True)
 def nothing_left_behind():
-    """Fails a test that leaves a thread or a socket behind."""
+    """Fail a test that leaves a thread running or a socket open."""
     threads = set(threading.enumerate())
     sockets = open_sockets()
     yield

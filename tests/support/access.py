@@ -7,12 +7,12 @@ from tests.support.lifecycle import becomes
 
 
 def generate(secret):
-    """The fields of a user whose password is generated."""
+    """Return the LldapUser spec fields that make the operator generate a password in `secret`."""
     return {"passwordPolicy": "Generate", "passwordSecretRef": {"name": secret}}
 
 
 def password_in(bed, secret):
-    """None if there is no such Secret."""
+    """Return the password in the named Secret, or None if the Secret does not exist."""
     found = bed.find("Secret", secret)
     return found and base64.b64decode(found["data"]["password"]).decode()
 
@@ -31,14 +31,14 @@ def make_groups(bed, *names, **spec):
 
 
 def joins(bed, user, groups, namespace="team-a", **spec):
-    """Apply a user, and work until it is in these groups."""
+    """Apply an LldapUser, and run the operator until the account is a member of `groups`."""
     bed.user(user, namespace, groups=groups, **spec)
     bed.until(lambda: groups_of(bed, user) >= set(groups))
     becomes(bed, "LldapUser", user, namespace=namespace)
 
 
 def delete_unseen(bed, user, cascade, namespace="team-a"):
-    """Delete a user while the operator is down, and let the garbage collector do all it can."""
+    """Delete an LldapUser while the operator is down, and wait for the garbage collector."""
 
     def is_collected():
         metadata = (bed.find("LldapUser", user, namespace) or {}).get("metadata", {})
@@ -50,7 +50,7 @@ def delete_unseen(bed, user, cascade, namespace="team-a"):
 
 
 def wait_out(bed):
-    """Let every minute of grace pass."""
+    """Run the operator for 130 seconds, so that its one-minute grace periods expire."""
     bed.run(130, step=65)
 
 

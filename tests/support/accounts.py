@@ -1,4 +1,4 @@
-"""What the tests of users and passwords do and count on a bed."""
+"""Helpers for tests of LldapUsers and passwords: setup, inspection of results, and faults."""
 
 import base64
 import re
@@ -18,7 +18,7 @@ REGISTER_FINISH = "/auth/opaque/register/finish"
 PROOF_START = "/auth/opaque/login/start"
 RECORDS = {"kubernetes-owner", "kubernetes-password-state"}
 
-# --- what people do ------------------------------------------------------------------------
+# --- setup and user actions ----------------------------------------------------------------
 
 
 def reference(secret="pw", key="password"):
@@ -26,13 +26,13 @@ def reference(secret="pw", key="password"):
 
 
 def with_password(bed, name="alice", policy="Manage", **spec):
-    """Apply a user whose password is in the Secret `pw`."""
+    """Apply an LldapUser whose password is in the Secret `pw`."""
     spec = {"passwordPolicy": policy, "passwordSecretRef": reference(), **spec}
     return bed.user(name, **spec)
 
 
 def settled_user(bed, name="alice", policy="Manage", **spec):
-    """A user who is Ready; the logs begin after that."""
+    """Create a Ready LldapUser with the password FIRST, then clear the request logs and events."""
     bed.secret("pw", FIRST)
     with_password(bed, name, policy, **spec)
     bed.run(3)
@@ -46,7 +46,7 @@ def forget_the_past(bed):
 
 
 def resync(bed, times=1):
-    """Let the drift resync come round."""
+    """Run the operator long enough for `times` periodic resyncs, which detect drift in lldap."""
     bed.run(700.0 * times, step=70.0)
 
 
@@ -59,7 +59,7 @@ def delete_secret(bed, name="pw", namespace="team-a"):
 
 
 def secret_with(bed, data, name="pw", **metadata):
-    """Apply a Secret with just these keys."""
+    """Apply a Secret in the namespace team-a with the keys and values in `data`."""
     path = f"/api/v1/namespaces/team-a/secrets/{name}"
     body = {
         "apiVersion": "v1",
@@ -72,13 +72,13 @@ def secret_with(bed, data, name="pw", **metadata):
 
 
 def write_status(bed, status, name="alice", namespace="team-a"):
-    """As whoever may write statuses can."""
+    """Replace an LldapUser's status, as any client with permission for the subresource can."""
     found = bed.get("LldapUser", name, namespace)
     bed.admin.put(bed.path("LldapUser", namespace, name) + "/status", {**found, "status": status})
 
 
 def restart_without_status(bed, **options):
-    """The operator is down while the status is lost, as in a restore from a backup."""
+    """Erase the status of the LldapUser alice and restart the operator, as after a restore."""
     write_status(bed, {})
     forget_the_past(bed)
     bed.start(**options)
@@ -86,18 +86,22 @@ def restart_without_status(bed, **options):
 
 
 def remove_record(bed, user_id="alice"):
-    """Remove the password record, as its person can. Earlier releases wrote none."""
+    """Remove the password record (`kubernetes-password-state`) from an lldap account.
+
+    The record can be missing because users can remove it from their own accounts, and because
+    earlier releases did not write it.
+    """
     with bed.lldap.database() as store:
         del store.state.users.rows[user_id].attributes["kubernetes-password-state"]
 
 
 def register_in(bed, version, user_id, password):
-    """Register as a client does that does not ask which version the server speaks."""
+    """Set a password with the given OPAQUE protocol version, even if lldap uses another version."""
     admin = log_in(bed.lldap)
     assert admin.register(user_id, password.decode(), version, bed.stretch) == (200, 200)
 
 
-# --- what came of it -----------------------------------------------------------------------
+# --- inspecting the results ----------------------------------------------------------------
 
 
 def status(bed, name="alice", namespace="team-a"):
@@ -105,7 +109,10 @@ def status(bed, name="alice", namespace="team-a"):
 
 
 def account(bed, user_id="alice"):
-    """What lldap has of an account, but for the records, the dates and the password."""
+    """Return an lldap account's fields and attributes as one dict.
+
+    The uuid, the dates, the password, the owner attribute and the password record are left out.
+    """
     with bed.lldap.database() as store:
         row = store.state.users.rows[user_id]
         columns = {k: v for k, v in row.columns.items() if not k.endswith("date") and k != "uuid"}
@@ -128,7 +135,7 @@ def can_log_in(bed, password=FIRST, user_id="alice"):
 
 
 def calls_of(bed, operation):
-    """The operator's calls of one operation."""
+    """Return the operator's requests to lldap for the named operation."""
     return [
         entry.call
         for entry in bed.lldap.log
@@ -137,18 +144,18 @@ def calls_of(bed, operation):
 
 
 def sent_users(bed, operation):
-    """What createUser or updateUser was given, without what was left out."""
+    """Return the `user` input of each createUser or updateUser request, without empty fields."""
     given = [orjson.loads(call.data)["variables"]["user"] for call in calls_of(bed, operation)]
     return [{k: v for k, v in user.items() if v not in (None, [])} for user in given]
 
 
 def registrations(bed, user_id=None):
-    """How often the operator began to register a password."""
+    """Return how often the operator started to set a password, for `user_id` or for any user."""
     return _for_user(calls_of(bed, REGISTER_START), user_id)
 
 
 def proofs(bed, user_id="alice"):
-    """How often the operator compared the user's password with lldap's."""
+    """Return how often the operator started an OPAQUE login to verify the user's password."""
     return _for_user(calls_of(bed, PROOF_START), user_id)
 
 
@@ -157,7 +164,7 @@ def _for_user(calls, user_id):
 
 
 def secret_reads(bed):
-    """The Secrets that the operator read with their values."""
+    """Return the path, from the namespace on, of each non-metadata request for Secrets."""
     return [
         answered.call.path.partition("/namespaces/")[2]
         for answered in bed.api_transport.calls
@@ -167,7 +174,7 @@ def secret_reads(bed):
 
 
 def touching(bed, name="alice"):
-    """The operator's writes to one user object: method, and what of it."""
+    """Return the method and subresource of each write by the operator to the named LldapUser."""
     return [
         (method, path.rpartition(f"/lldapusers/{name}")[2])
         for method, path in bed.api_writes()
@@ -179,15 +186,16 @@ def touching(bed, name="alice"):
 
 
 class Crash(BaseException):
-    """The process ends here: nobody catches it on its way."""
+    """A simulated crash of the operator. It is a BaseException, so `except Exception` misses it."""
 
 
 @contextmanager
 def crashing(bed, number, *, after):
-    """The process ends at the operator's call `number` (from 1), before or after its effect.
+    """Raise Crash at the operator's request with the given `number`, counting from 1.
 
-    Calls are those to lldap and the writes to the API server. Yields what tells whether it came
-    to that.
+    All requests to lldap count, and so do writes to the API server. With `after`, the server
+    handles the request before the crash. Yield a function that returns whether the crash has
+    happened.
     """
     count, crashed = 0, False
 
@@ -232,9 +240,10 @@ def _crash_api(bed, hit, *, after):
 
 
 def crash_and_restart(bed, number, *, after, meanwhile=lambda: None):
-    """Work with a crash at a call and a new process after it; False if there is no such call.
+    """Run the operator, crash it at request `number`, and then run a new operator.
 
-    `meanwhile`: what people do while there is no process.
+    `meanwhile` is called between the crash and the restart. Return False if the operator made fewer
+    than `number` requests, and so did not crash.
     """
     with crashing(bed, number, after=after) as crashed:
         try:
@@ -247,7 +256,7 @@ def crash_and_restart(bed, number, *, after, meanwhile=lambda: None):
 
 
 def only(operation, fault):
-    """A fault on every call of one operation."""
+    """Return an lldap hook that applies the hook `fault` only to requests for `operation`."""
 
     def hook(call, forward):
         return fault(call, forward) if call.operation == operation else forward(call)
@@ -256,13 +265,13 @@ def only(operation, fault):
 
 
 def refused(operation, text):
-    """Lldap reports an error for every call of one operation."""
+    """Return an lldap hook that fails each `operation` request with the GraphQL error `text`."""
     body = {"data": None, "errors": [{"message": text, "path": [operation]}]}
     return only(operation, answer(Response.of_json(200, body)))
 
 
 def without_dates(call, forward):
-    """As lldap 0.6.2 answers, which does not tell when something was changed."""
+    """Remove the modification dates from a response, to imitate lldap 0.6.2, which has none."""
     response = forward(call)
     dates = rb'\{"name":"(?:password_)?modified_date","value":\["[^"]*"\]\},?'
     return response._replace(body=re.sub(dates, b"", response.body).replace(b",]", b"]"))

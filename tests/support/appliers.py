@@ -10,7 +10,7 @@ from tests.support.kustomize import KUBECTL
 
 
 def run(plane, program, *arguments, stdin=""):
-    """Run kubectl or helm as an administrator of a server, and return what it prints."""
+    """Run kubectl or helm as an administrator of the control plane, and return its stdout."""
     kubeconfig = plane.write_kubeconfig(plane.admin)
     ran = subprocess.run(
         [program, *map(str, arguments)],
@@ -44,7 +44,11 @@ def patch(bed, body, change, manager="kubectl-patch"):
 
 
 def flux(bed, body, name="people"):
-    """Take over the fields of kubectl's managers, and apply with the Kustomization's labels."""
+    """Apply an object as Flux's kustomize-controller does for the Kustomization `name`.
+
+    Flux first takes over the fields that kubectl manages, unless the object's `ssa` annotation is
+    "Merge". It then uses server-side apply, and adds labels that name the Kustomization.
+    """
     metadata = body["metadata"]
     live = bed.find(body["kind"], metadata["name"], metadata.get("namespace", ""))
     entries = live["metadata"]["managedFields"] if live else []
@@ -64,7 +68,7 @@ def _union(first, second):
 
 
 def helm_3(bed, old, new):
-    """Create the object, or send the fields of the spec in which two manifests differ."""
+    """Imitate Helm 3: create the object, or patch the spec fields that differ from `old`."""
     if old is None:
         bed.admin.post(bed.path(new["kind"]), new, query=[("fieldManager", "helm")])
         return

@@ -1,4 +1,4 @@
-"""A backup and a restore of objects, as Velero makes them: no uid, status or owner references."""
+"""Simulates restoring objects from a Velero backup, and rebuilding a cluster."""
 
 from dataclasses import asdict
 
@@ -10,14 +10,18 @@ KINDS = ("Secret", "LldapGroup", "LldapMembership", "LldapUser")
 
 
 def force_delete(bed, kind, name, namespace=""):
-    """Make an object disappear without its finalizers having run."""
+    """Remove an object's finalizers and delete it, so that the operator cannot clean up."""
     bed.merge(kind, name, {"metadata": {"finalizers": None}}, namespace)
     if bed.exists(kind, name, namespace):
         bed.delete(kind, name, namespace)
 
 
 def restore(bed, namespaces=("team-a",), *, finalizers=False, wanted=lambda _obj: True):
-    """Lose all objects of the namespaces, and create those again that are `wanted`."""
+    """Force-delete the users, groups, memberships and Secrets in `namespaces`, and recreate them.
+
+    As with Velero, a restored object has a new uid, no status and no owner references. An object is
+    not restored if `wanted` rejects it or if it was already being deleted.
+    """
     kept = {"name", "labels", "annotations", *(["finalizers"] if finalizers else [])}
     saved = [
         (kind, namespace, obj)
@@ -35,7 +39,11 @@ def restore(bed, namespaces=("team-a",), *, finalizers=False, wanted=lambda _obj
 
 
 def rebuild_cluster(bed, hash_key=HASH_KEY, **rules):
-    """Install the operator with the same settings in an empty cluster, for the same lldap."""
+    """Replace the bed's API server with an empty one, and start a new operator for the same lldap.
+
+    The CRDs and namespaces are created again. The operator keeps its settings, except for the
+    fields that `rules` overrides.
+    """
     namespaces = {each["metadata"]["name"] for each in bed.admin.get("/api/v1/namespaces")["items"]}
     bed.api = bed.new_api(bed.random.getrandbits(32))
     bed.admin = RestClient(InProcessTransport(bed.api, user="admin"), call_seconds=CALL_SECONDS)

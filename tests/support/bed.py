@@ -1,4 +1,18 @@
-"""The whole operator in one thread, over the sandbox's two stores, with a clock that is stepped."""
+"""Provides `Bed`, which runs the whole operator in one thread against in-memory servers.
+
+The operator is the real code. The API server and lldap are imitations from the `sandbox` package,
+and the clock is fake. Nothing runs in the background, so a test makes a change, lets the operator
+work, and then checks the result:
+
+    bed = Bed()
+    bed.user("alice")  # Apply an LldapUser.
+    bed.settle()  # Reconcile until the operator is idle.
+    assert bed.ready("LldapUser", "alice") == ("True", "Verified")
+    assert "createUser" in bed.mutations()
+
+`settle` does not move the clock. Use `run` or `until` if the result depends on a retry, a timer or
+a resync. The methods that apply and read objects are inherited from `Kubectl` in kubectl.py.
+"""
 
 import functools
 import os
@@ -32,12 +46,13 @@ HASH_KEY = HASH_KEY_FILE.read_bytes()
 CALL_SECONDS = 8.0
 CLUSTER = "cluster-1"
 NAMESPACES = ("lldap-system", "team-a", "team-b")
-CHECK = ("user", "group")  # what the gate asks now and then
+# These are the lldap operations that the operator's periodic health check sends.
+CHECK = ("user", "group")
 
 
 @functools.cache
 def _definitions():
-    """The CRDs: read once, and never changed."""
+    """Return the CRDs in deploy/crds. The result is cached, so callers must not modify it."""
     documents = [
         document
         for path in sorted((ROOT / "deploy/crds").glob("*.yaml"))
@@ -47,7 +62,11 @@ def _definitions():
 
 
 class RecordedEvents(EventRecorder):
-    """Keeps all that is told; nothing is sent."""
+    """An event recorder that collects the operator's events instead of sending them.
+
+    `seen` has one tuple of (object, event type, reason, message) for each event. The object is a
+    string such as "LldapUser alice".
+    """
 
     def __init__(self, clock):
         unsent = None
@@ -65,13 +84,24 @@ class RecordedEvents(EventRecorder):
 
 
 class Bed(Kubectl):
-    """An API server with our CRDs, an lldap, and any number of operators one after the other.
+    """A test bed: an in-memory API server with the CRDs, an in-memory lldap, and an operator.
+
+    Tests mostly use these attributes:
+
+    - `api` and `lldap` are the two servers, and `clock` is the fake clock.
+    - `admin` is the test's own client for the API server.
+    - `api_transport` is the operator's connection to the API server. It logs requests, and has
+      hooks for injecting faults. The hooks for lldap are in `lldap.hooks`.
+    - `operator`, `events` and `metrics` belong to the operator that was started last.
 
     With `installed=True`, the operator has only the permissions of its shipped Roles, and the API
-    server enforces the shipped admission policies.
+    server enforces the shipped admission policies. With `whole_seconds=True`, lldap stores
+    timestamps without fractions of a second. `seed` seeds the random number generators. Other
+    keyword arguments set fields of the operator's `Settings`.
     """
 
-    caller = "operator"  # its name in lldap's log
+    # The operator's requests appear under this name in lldap's log.
+    caller = "operator"
     new_clock = FakeClock
     installed = False
     has_policies = True  # Only applies if the bed is `installed`.
@@ -99,7 +129,7 @@ class Bed(Kubectl):
         return ApiServer(self.clock, random.Random(seed), **access)
 
     def install_definitions(self):
-        """Install our CRDs; they are served then."""
+        """Install the CRDs, and advance the clock until the API server serves them."""
         for document in _definitions():
             self.admin.post("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", document)
         self.clock.advance(5)
@@ -117,7 +147,15 @@ class Bed(Kubectl):
     # --- the operator ----------------------------------------------------------------------
 
     def start(self, **options):
-        """Start an operator; one that ran before is simply no longer stepped (a crash)."""
+        """Start a new operator and return it.
+
+        The previous operator is never stepped again, which simulates a crash and a restart.
+        `events`, `metrics` and `api_transport` are replaced too, so hooks on the old transport no
+        longer apply.
+
+        `options` override fields of `Dependencies`. The option `settings` is a dict that overrides
+        single fields of `Settings`, for this operator only.
+        """
         self.api_transport = self.operators_transport()
         self.lldap_transport = LldapTransport(self.lldap, caller=self.caller)
         self.events = RecordedEvents(self.clock)
@@ -157,13 +195,17 @@ class Bed(Kubectl):
         return self.operator
 
     def operators_transport(self):
-        """A new way to the API server for the operator, with a log and hooks of its own."""
+        """Return a new API server transport for the operator, with its own log and hooks."""
         if self.installed:
             return ApiTransport(self.api, token="operator", user="operator")
         return ApiTransport(self.api, user="operator")
 
     def step(self):
-        """One round over everything; whether anything was done."""
+        """Give each component one turn, and return whether any work was done.
+
+        The API server's garbage collector goes first, followed by the informers and the gate (the
+        circuit breaker for lldap). Then the workers reconcile the queued objects that are due.
+        """
         operator, busy, revision = self.operator, False, self.api.store.revision
         self.api.step()
         for informer in operator.all_informers:
@@ -180,7 +222,12 @@ class Bed(Kubectl):
         return busy or self.api.store.revision != revision
 
     def _step_gate(self):
-        """Its checks and polls of an lldap that is well are none of the calls that tests count."""
+        """Step the gate (the circuit breaker for lldap), and hide its routine requests.
+
+        While lldap is healthy, the gate periodically checks the connection and polls for changes.
+        Remove these checks and polls from lldap's log, because they would disturb tests that count
+        the operator's requests. A full refresh of the lldap cache (`Mirror`) stays in the log.
+        """
         gate, mirror, log = self.operator.gate, self.operator.mirror, self.lldap.log
         idle, before, generation, age = gate.is_open, len(log), mirror.generation, mirror.age
         gate.step()
@@ -190,18 +237,18 @@ class Bed(Kubectl):
             log[before:] = [] if has_polled else kept
 
     def has_looked(self):
-        """Whether the workers may begin."""
+        """Return whether the informers have synced, so that the workers may start to reconcile."""
         return self.operator.has_synced()
 
     def settle(self, rounds=60):
-        """Work until nothing is left to do now; time does not move."""
+        """Step the operator until it is idle, without advancing the clock."""
         for _ in range(rounds * 20):
             if not self.step():
                 return
         raise AssertionError("the operator does not come to rest")
 
     def run(self, seconds, step=1.0):
-        """Let time pass, working as it does."""
+        """Advance the clock by `seconds` in increments of `step`, and settle after each."""
         self.settle()
         passed = 0.0
         while passed < seconds:
@@ -210,7 +257,10 @@ class Bed(Kubectl):
             self.settle()
 
     def until(self, condition, seconds=60.0):
-        """Let time pass until it is so; AssertionError after `seconds`."""
+        """Run the operator and advance the clock until `condition()` is true.
+
+        Raise AssertionError if the condition is still false after `seconds` on the fake clock.
+        """
         self.settle()
         passed = 0.0
         while not condition():
@@ -220,25 +270,29 @@ class Bed(Kubectl):
             self.settle()
 
     def stop(self):
-        """Stop the operator as in a crash: it is not stepped until `start`."""
+        """Mark the point at which the operator crashes. Call `start` before stepping again.
+
+        This method does nothing, because the operator only runs while the test steps it.
+        `RealApiServerBed` overrides the method to stop its watch threads.
+        """
 
     def until_collected(self, condition):
-        """Let the garbage collector work, and not the operator, until it is so."""
+        """Step the API server's garbage collector, but not the operator, until `condition()`."""
         revision = None
         while not condition():
             assert revision != self.api.store.revision, "the garbage collector has nothing to do"
             revision = self.api.store.revision
             self.api.step()
 
-    # --- what was done ---------------------------------------------------------------------
+    # --- inspecting the results ------------------------------------------------------------
 
     def operations(self):
-        """The operator's calls to lldap, by name."""
+        """Return the names of the operator's requests to lldap, such as "createUser", in order."""
         log = self.lldap.log
         return [entry.call.operation for entry in log if entry.call.caller == self.caller]
 
     def mutations(self):
-        """Those that change something."""
+        """Return the names of the operator's writes to lldap, including password changes."""
         prefixes = ("create", "update", "delete", "add", "remove")
         return [
             op
@@ -247,7 +301,7 @@ class Bed(Kubectl):
         ]
 
     def api_writes(self):
-        """The operator's writes to the API server."""
+        """Return the method and path of each write request from the operator to the API server."""
         return [
             (answered.call.method, answered.call.path)
             for answered in self.api_transport.calls
@@ -259,5 +313,5 @@ class Bed(Kubectl):
         self.api_transport.calls.clear()
 
     def login(self, user, password):
-        """The status that lldap answers to a login of that user."""
+        """Try to log in to lldap, and return the HTTP status code (200 on success)."""
         return simple_login(self.lldap, user, password).status

@@ -1,17 +1,19 @@
-"""Several operators side by side: on one API server, on one lldap, or on both."""
+"""Helpers for tests in which several operators share an API server, an lldap, or both."""
 
 from tests.support.bed import Bed
 
 
 class SecondOperatorBed(Bed):
-    """A second operator beside one that has a bed already.
+    """A test bed for a second operator, which uses the clock and servers of the bed `first`.
 
-    It shares the clock, and what is not another's: the API server unless `lldap_only`, the lldap
-    unless `api_only`. `caller` is its name in lldap's log.
+    `caller` is the name under which the second operator's requests appear in lldap's log.
     """
 
     def __init__(self, first, caller, *, api=None, lldap=None, options=None, **settings):
-        """`api`, `lldap`: whose to use instead of the first one's."""
+        """Start the second operator, and pass `options` to `Bed.start`.
+
+        Pass another bed as `api` or `lldap` to use that bed's server instead of the one in `first`.
+        """
         servers, directory = api or first, lldap or first
         self.caller = caller
         self.clock, self.random, self.stretch = first.clock, first.random, first.stretch
@@ -22,7 +24,7 @@ class SecondOperatorBed(Bed):
 
 
 def another_lldap():
-    """A bed whose lldap was installed at another time: its uuids are its own."""
+    """Return a bed whose lldap was installed later than a default bed's, and so has other uuids."""
     bed = Bed(seed=2)
     bed.clock.advance(77)
     bed.lldap.reinstall()
@@ -31,16 +33,17 @@ def another_lldap():
 
 
 def settle(*beds):
-    """Let all of them work until nothing is left to do now; time does not move."""
+    """Step the operators of all `beds` until all are idle, without advancing the clock."""
     for _ in range(2000):
-        busy = [bed.step() for bed in beds]  # each of them has its turn
+        # Build a list, because `any` would stop a generator at the first busy bed.
+        busy = [bed.step() for bed in beds]
         if not any(busy):
             return
     raise AssertionError("the operators do not come to rest")
 
 
 def run(seconds, *beds, step=5.0):
-    """Let time pass, all of them working as it does. They share one clock."""
+    """Advance the clock that `beds` share by `seconds`, and settle them after each `step`."""
     settle(*beds)
     passed = 0.0
     while passed < seconds:

@@ -1,4 +1,4 @@
-"""A folder of lldap's bootstrap.sh, written file by file."""
+"""Builds configuration folders for lldap's bootstrap.sh, to test `import-bootstrap`."""
 
 import json
 
@@ -10,7 +10,7 @@ from tests.support.migration import PLACE, VIRTUAL, Run
 
 
 class Bootstrap:
-    """A folder of bootstrap.sh, file by file."""
+    """A configuration folder for lldap's bootstrap.sh, which a test fills with JSON files."""
 
     def __init__(self, path):
         self.path = path
@@ -22,7 +22,7 @@ class Bootstrap:
         file.write_bytes(content.encode() if isinstance(content, str) else content)
 
     def add(self, part, value):
-        """Write one value into a file of its own."""
+        """Write `value` as JSON to a new numbered file in the subfolder `part`."""
         self.files += 1
         self.write(f"{part}/{self.files:03}.json", json.dumps(value))
 

@@ -1,4 +1,4 @@
-"""Certificates for servers on 127.0.0.1."""
+"""Issues TLS certificates for test servers on 127.0.0.1."""
 
 import datetime
 import ipaddress
@@ -12,7 +12,7 @@ DAY = datetime.timedelta(days=1)
 
 
 class Authority:
-    """A CA of a test's own. `pem` is its certificate."""
+    """A certificate authority for tests. `pem` is its self-signed certificate."""
 
     def __init__(self, name):
         self._name = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, name)])
@@ -25,7 +25,10 @@ class Authority:
         self.pem = self._certificate.public_bytes(serialization.Encoding.PEM)
 
     def issue(self, certificate, key, *, host="127.0.0.1", days=1):
-        """Write a new certificate for `host` and its key; with days=-1 one that is over."""
+        """Write a new certificate for `host` and its private key to the two given paths.
+
+        Pass `days=-1` for a certificate that has already expired.
+        """
         new = ec.generate_private_key(ec.SECP256R1())
         names = x509.SubjectAlternativeName([_name(host)])
         subject = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, host)])

@@ -1,4 +1,4 @@
-"""An admin at a terminal, with the folder `accounts` in the current directory."""
+"""Provides `CliBed`, for tests of commands that work with a folder of manifests."""
 
 import shlex
 from pathlib import Path
@@ -11,7 +11,11 @@ from tests.support.oneadmin import USER, wait
 
 
 class CliBed:
-    """Has adopted the admin alice, and the members of `family`."""
+    """Simulates an admin who runs commands and keeps manifests in the folder `./accounts`.
+
+    The constructor creates the lldap admin alice, and the group "family" with the members in
+    `family`. It then runs `adopt` to write their manifests. Call `apply` to apply the manifests.
+    """
 
     def __init__(self, bed, family=("bob", "carol", "dave")):
         self.bed, self.web_ui, self.folder = bed, Directory(bed), Path("accounts").absolute()
@@ -23,7 +27,7 @@ class CliBed:
         self.must("adopt --output accounts")
 
     def run(self, line, *more, **options):
-        """Run a command, with the options of `run_on`."""
+        """Run a command line against the bed. `options` are passed to `run_on`."""
         environ = ONE_ADMIN | settings_of(self.bed) if self.knows_lldap else {}
         words = *shlex.split(line), *more
         return run_on(self.bed, *words, environ=environ, meanwhile=self.meanwhile, **options)
@@ -50,7 +54,11 @@ class CliBed:
         wait(self.bed)
 
     def logs_in(self, name, said=None):
-        """Try the last line that a command said, or else the person's own password."""
+        """Return whether the user can log in to lldap.
+
+        The password is the last line of the command output `said`. Without `said`, use the password
+        that `Directory.make_user` set.
+        """
         password = f"{name}'s own password" if said is None else said.splitlines()[-1]
         return self.bed.login(name, password) == 200
 

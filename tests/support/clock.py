@@ -1,4 +1,4 @@
-"""A clock that only moves when a test says so."""
+"""Provides a fake clock that only moves when a test advances it."""
 
 import datetime
 import threading
@@ -7,14 +7,15 @@ START = datetime.datetime(2030, 1, 1, tzinfo=datetime.UTC)
 
 
 class FakeClock:
-    """Stands in for the system clock: `advance` moves it and wakes whoever's time has come.
+    """A thread-safe replacement for the system clock, which only `advance` moves.
 
-    Any thread may call it. `waiters` says how many threads wait on it, so that a test of
-    threads can wait until they do instead of sleeping.
+    `waiters` is the number of threads that are blocked in `wait`. A test can poll that number to
+    learn that its threads are blocked, instead of sleeping for a fixed time.
     """
 
     def __init__(self, start=1000.0):
-        self._lock = threading.Lock()  # guards _monotonic and _waiting
+        # The lock guards `_monotonic` and `_waiting`.
+        self._lock = threading.Lock()
         self._monotonic = start
         self._origin = start
         self._waiting = []
@@ -32,7 +33,10 @@ class FakeClock:
             return len(self._waiting)
 
     def wait(self, condition, timeout):
-        """Wait on `condition` (held by the caller) until notified or `timeout` seconds passed."""
+        """Wait until `condition` is notified or the clock has advanced by `timeout` seconds.
+
+        The caller must hold the condition's lock.
+        """
         if timeout is not None and timeout <= 0:
             return
         with self._lock:
@@ -45,7 +49,7 @@ class FakeClock:
                 self._waiting.remove(entry)
 
     def advance(self, seconds):
-        """Move on by `seconds`; wakes the waits that end by then."""
+        """Move the clock forward by `seconds`, and wake the threads whose timeouts have expired."""
         with self._lock:
             self._monotonic += seconds
             due = {

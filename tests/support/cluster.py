@@ -1,4 +1,4 @@
-"""A real API server of a test module's own: with an audit log, kubectl and service accounts."""
+"""Provides a dedicated real API server with an audit log, kubectl and service accounts."""
 
 import contextlib
 import os
@@ -22,7 +22,8 @@ kind: Policy
 omitStages: [RequestReceived, ResponseStarted]
 rules: [{level: Metadata}]
 """
-NAMESPACED = (  # what a deleted namespace takes along here, in this order
+# When a namespace is deleted, `finish_namespaces` deletes these collections in this order.
+NAMESPACED = (
     "/apis/rbac.authorization.k8s.io/v1/{}/rolebindings",
     "/apis/rbac.authorization.k8s.io/v1/{}/roles",
     "/api/v1/{}/serviceaccounts",
@@ -35,9 +36,10 @@ NAMESPACED = (  # what a deleted namespace takes along here, in this order
 
 
 class Cluster(ControlPlane):
-    """A control plane that keeps an audit log; what the controller manager would do, by call.
+    """A real control plane that writes an audit log and enforces RBAC and admission policies.
 
-    Its accounts are real service accounts with real tokens; policies and Roles are in force.
+    Its service accounts have real tokens. It has no namespace controller, so a test must call
+    `finish_namespaces` or use `namespace_controller` to complete the deletion of a namespace.
     """
 
     def _apiserver_flags(self, etcd_port, port):
@@ -46,24 +48,25 @@ class Cluster(ControlPlane):
             *super()._apiserver_flags(etcd_port, port),
             f"--audit-policy-file={self.folder / 'audit.yaml'}",
             f"--audit-log-path={self.folder / 'audit.log'}",
-            "--allow-privileged=true",  # so that it is Pod Security that refuses them
+            # Allow privileged Pods in validation, so that Pod Security admission rejects them.
+            "--allow-privileged=true",
         ]
 
     def kill_apiserver(self):
-        """Kill kube-apiserver; what it has answered is in etcd."""
+        """Kill kube-apiserver. etcd keeps running, so no acknowledged write is lost."""
         server = self._servers["kube-apiserver"]
         server.kill()
         server.wait()
 
     def start_apiserver(self):
-        """Start it anew where it was, and wait until it is ready."""
+        """Restart kube-apiserver with the same flags and port, and wait until it is ready."""
         flags = [str(flag) for flag in self._servers["kube-apiserver"].args[1:]]
         self._run("kube-apiserver", *flags)
         self._watch()
         self._wait_until_ready()
 
     def audited(self, user):
-        """The requests of a user so far that were answered."""
+        """Return the audit log entries for the completed requests of the named user."""
         lines = (self.folder / "audit.log").read_bytes().splitlines()
         entries = [orjson.loads(line) for line in lines]
         return [entry for entry in entries if entry["user"].get("username") == user]
@@ -83,33 +86,33 @@ class Cluster(ControlPlane):
         return ran
 
     def apply(self, *folders):
-        """Apply folders of deploy/."""
+        """Apply the named Kustomize folders of deploy/ with server-side apply."""
         for folder in folders:
             self.kubectl("apply", "--server-side", "-k", str(DEPLOY / folder))
 
     def api(self):
-        """The API as an administrator sees it."""
+        """Return a context manager that yields an `Api` client with administrator permissions."""
         return admin_of(self)
 
     def make_namespace(self, name):
-        """Make one that is there for the time of the cluster, unless it is there."""
+        """Create a namespace unless it already exists. It is not cleaned up after the test."""
         with self.api() as api:
             metadata = {"metadata": {"name": name}}
             assert api.call("POST", "/api/v1/namespaces", metadata).status in {201, 409}
 
     def token(self, namespace, account, seconds=3600):
-        """A new token of a service account."""
+        """Request a new token for a service account, and return the token."""
         path = f"/api/v1/namespaces/{namespace}/serviceaccounts/{account}/token"
         with self.api() as api:
             answer = api.call("POST", path, {"spec": {"expirationSeconds": seconds}})
         return answer.body["status"]["token"]
 
     def account(self, namespace, name):
-        """A service account as a user of this server, with a new token."""
+        """Return a `User` that authenticates as the service account with a new token."""
         return User(f"system:serviceaccount:{namespace}:{name}", self.token(namespace, name))
 
     def released_lease(self, namespace, name):
-        """A Lease as a clean stop leaves it: whoever comes next starts at once."""
+        """Replace the Lease with one that has no holder, so that the next replica leads at once."""
         path = f"/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases"
         body = {
             "apiVersion": "coordination.k8s.io/v1",
@@ -122,9 +125,9 @@ class Cluster(ControlPlane):
             assert api.call("POST", path, body).ok
 
     def finish_namespaces(self, api):
-        """What the namespace controller does: empties Terminating namespaces and ends them.
+        """Empty and finalize Terminating namespaces, as the namespace controller would.
 
-        Ours are ended when no object of the four kinds is left in them.
+        A namespace is finalized only when no object of the operator's four kinds remains in it.
         """
         for namespace in api.call("GET", "/api/v1/namespaces").body["items"]:
             if "deletionTimestamp" not in namespace["metadata"]:
@@ -144,7 +147,7 @@ class Cluster(ControlPlane):
 
 @contextmanager
 def new_cluster():
-    """A cluster for the time of the block. Skips the test where there is no kubectl."""
+    """Run a new Cluster during the `with` block. Skip the test if kubectl is missing."""
     if not KUBECTL:
         pytest.skip(NO_KUBECTL)
     with Cluster(Path(os.environ[ASSETS_VARIABLE])) as cluster:
@@ -152,7 +155,10 @@ def new_cluster():
 
 
 def items(api, path):
-    """A list's items; none of a kind that is gone, which is a 404 in plain text."""
+    """Return the items of the collection at `path`, or an empty list if its CRD was deleted.
+
+    Without the CRD, the API server responds with a plain-text 404, which fails to parse as JSON.
+    """
     try:
         return list(api.call("GET", path).body.get("items", []))
     except ValueError:
@@ -167,7 +173,7 @@ OURS = tuple(
 
 @contextmanager
 def namespace_controller(cluster):
-    """Finish Terminating namespaces in a thread, for the time of the block."""
+    """Finalize Terminating namespaces in a background thread during the `with` block."""
     done = threading.Event()
 
     def work():
@@ -185,5 +191,5 @@ def namespace_controller(cluster):
 
 
 def documents(file):
-    """The YAML documents of a file."""
+    """Return the non-empty YAML documents in a file."""
     return [each for each in yaml.safe_load_all(file.read_text()) if each]

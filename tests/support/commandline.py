@@ -20,20 +20,20 @@ from tests.support.bed import ADMIN_PASSWORD, HASH_KEY_FILE
 
 @dataclass
 class Outcome:
-    """What a command did. It unpacks to `code, out, err`."""
+    """The exit code and output of a command. It can be unpacked as `code, out, err`."""
 
     code: int
     out: str
     err: str
     said: str
-    """Both streams, in the order in which a terminal shows them."""
+    """Stdout and stderr interleaved, in the order in which a terminal shows them."""
 
     def __iter__(self):
         return iter((self.code, self.out, self.err))
 
 
 class Keyboard(io.BytesIO):
-    """Standard input that is a terminal."""
+    """A standard input stream that claims to be a terminal."""
 
     def isatty(self):
         return True
@@ -50,9 +50,10 @@ class _Stream(io.StringIO):
 
 
 def run_cli(*words, program=PLUGIN, environ=(), stdin=None, new_servers=None):
-    """Run a command in this process. `stdin` is a binary stream.
+    """Run a command in this process, and return its Outcome. `stdin` is a binary stream.
 
-    The command opens its own connections, unless `new_servers(flags)` returns its Servers.
+    By default, the command opens its own connections to lldap and the API server. If `new_servers`
+    is given, the command uses the `Servers` that `new_servers(flags)` returns instead.
     """
     screen = io.StringIO()
     with ExitStack() as stack:
@@ -73,9 +74,10 @@ def run_cli(*words, program=PLUGIN, environ=(), stdin=None, new_servers=None):
 
 
 def run_on(bed, *words, program=PLUGIN, stdin=None, meanwhile=None, new_servers=None, **options):
-    """Run a command on a bed, with the `options` of BedServers.
+    """Run a command against a test bed's servers. `options` are passed to BedServers.
 
-    When the command waits, the bed's clock moves, and the operator works or `meanwhile` is called.
+    Whenever the command waits, advance the bed's clock and call `meanwhile`. The default for
+    `meanwhile` is `bed.settle`, which lets the operator work.
     """
 
     def wait(_condition, seconds):
@@ -92,7 +94,7 @@ def run_on(bed, *words, program=PLUGIN, stdin=None, meanwhile=None, new_servers=
 
 
 def settings_of(bed):
-    """The variables that a command needs for the bed. All other settings have their defaults."""
+    """Return the minimal environment variables that a command needs to work with the test bed."""
     rules = bed.operator.settings
     return {
         "LLDAP_URL": "http://lldap",
@@ -103,7 +105,7 @@ def settings_of(bed):
 
 
 def operator_settings(bed):
-    """The variables for all rules of the bed's operator, as its Deployment would have them."""
+    """Return the settings of the bed's operator as the environment variables of its Deployment."""
     rules = asdict(bed.operator.settings)
     named = {f"LLDAP_{name.upper()}": rules[name] for name in rules if f"lldap_{name}" in VARIABLES}
     named["WATCH_NAMESPACES"] = rules["namespaces"]
@@ -116,9 +118,10 @@ def operator_settings(bed):
 
 
 class BedServers(servers.Servers):
-    """The servers of a bed. Without `cluster` there is no kubeconfig.
+    """Connects a command to a test bed's in-memory lldap and API server.
 
-    `namespace` is that of the kubeconfig's context, and `rest` replaces the admin's client.
+    `cluster=False` simulates a missing kubeconfig. `namespace` is the namespace of the kubeconfig's
+    context. `rest` is an API client to use instead of `bed.admin`.
     """
 
     def __init__(self, bed, flags=(), environ=None, *, cluster=True, namespace=None, rest=None):

@@ -17,7 +17,7 @@ DUMPED = ("columns", "attributes", "links", "password")
 
 
 class Directory:
-    """One bed's lldap as its administrator sees it."""
+    """Direct read and write access to the database of a test bed's lldap."""
 
     def __init__(self, bed):
         self._bed = bed
@@ -48,7 +48,7 @@ class Directory:
         return row.columns["uuid"]
 
     def owner_attr(self, user_id):
-        """The user's mark; None without one, or without the user."""
+        """Return the account's owner attribute, or None if the attribute or account is missing."""
         return _mark_on(self.user(user_id))
 
     def group_owner_attr(self, name):
@@ -59,7 +59,11 @@ class Directory:
         return {str(member) for member in row.links}
 
     def kept(self):
-        """All that matters to people: everything but the marks and the dates of changes."""
+        """Return lldap's contents without the operator's own data, for a before/after comparison.
+
+        Each account and group omits its modification date and the operator's attributes. The
+        schemas omit the attributes that the operator adds to record deletions.
+        """
         kept = {}
         for name, row in self.dump().items():
             if isinstance(row, dict):
@@ -73,7 +77,7 @@ class Directory:
         return kept
 
     def dump(self):
-        """Everything, plain and comparable: rows with their dates, and both schemas."""
+        """Return a snapshot of all accounts, groups and attribute schemas that `==` can compare."""
         with self._bed.lldap.database() as store:
             tables = {"user": store.state.users, "group": store.state.groups}
             rows = {
@@ -82,7 +86,8 @@ class Directory:
                 for key, row in table.rows.items()
             }
             attributes = {
-                f"{entity} attribute {name}": attribute  # it never changes
+                # An Attribute is immutable, so it needs no copy.
+                f"{entity} attribute {name}": attribute
                 for entity, table in tables.items()
                 for name, attribute in table.stored.items()
             }
@@ -91,7 +96,7 @@ class Directory:
     # --- change ----------------------------------------------------------------------------
 
     def make_user(self, user_id, *groups, owner_attr="", **attributes):
-        """A user made by hand, in these groups."""
+        """Create an account in `groups`, with the password "<user_id>'s own password"."""
         values = {name: [value] for name, value in attributes.items()}
         if owner_attr:
             self._add_mark_attribute()
@@ -127,7 +132,10 @@ class Directory:
             store.remove_member(user_id, int(store.state.groups.keys[group.lower()]))
 
     def set_owner_attr(self, user_id, owner_attr):
-        """Write another mark, or take it off as a plain user can from itself."""
+        """Set the account's owner attribute, or remove the attribute if `owner_attr` is None.
+
+        In lldap, even an unprivileged user can remove this attribute from their own account.
+        """
         with self._bed.lldap.database() as store:
             table = store.state.users
             _set_mark(store.state.users.row(user_id), owner_attr)
@@ -143,7 +151,7 @@ class Directory:
             store.update(store.state.users, user_id, columns={}, remove=[], insert={name: [value]})
 
     def edit(self, user_id, **columns):
-        """Change the address or the display name, as the web UI does."""
+        """Change an account's email address or display name, as lldap's web UI does."""
         with self._bed.lldap.database() as store:
             store.update(store.state.users, user_id, columns=columns, remove=[], insert={})
 
@@ -168,12 +176,12 @@ class Directory:
 
 
 def reason_values(grants):
-    """The values of the record of grants, without those for authors and the revision."""
+    """Return the values of `kubernetes-grants` without the author and revision entries."""
     return [each for each in grants if not each.startswith(("author ", "revision "))]
 
 
 def without_ids(grants):
-    """What of the record of grants is the same on every server."""
+    """Return the sorted grants with ids and uuids masked, so that two servers can be compared."""
     return sorted(re.sub(r"[0-9a-f-]{36}|\b\d+ ", "…", each) for each in reason_values(grants))
 
 
@@ -191,7 +199,7 @@ def _set_mark(row, owner_attr):
 def owner_attr(
     uid, name, namespace="team-a", *, origin="created", cluster=CLUSTER, instance="default"
 ):
-    """The text of a mark."""
+    """Return the value of the owner attribute (`kubernetes-owner`) for the given object."""
     return f"{origin} {cluster} {instance} {namespace}/{name} {uid}"
 
 

@@ -1,4 +1,8 @@
-"""What the nodes of a cluster would do, for a walk through pages on a real API server."""
+"""Simulates a cluster's nodes, so that pages of the manual can run on a real API server.
+
+The test API server has no kubelet and no Deployment controller. This module runs the operator as a
+subprocess instead, and writes the statuses that kubectl and Helm wait for.
+"""
 
 import base64
 import shutil
@@ -26,9 +30,10 @@ PASSWORD_FILE, POD_CONFIG = "pod-password", "pod-kubeconfig"
 
 
 class Nodes:
-    """Runs the operator while its Deployment and its Secret are there, and an lldap for it.
+    """Runs the operator while its Deployment and Secret exist, and serves an lldap for it.
 
-    The lldap has the password that its own Secret says, or without one the operator's.
+    The lldap admin password comes from the Secret `lldap/lldap`. If that Secret is missing, the
+    password comes from the operator's Secret.
     """
 
     def __init__(self, cluster, folder, stack):
@@ -45,7 +50,7 @@ class Nodes:
         return f"http://127.0.0.1:{self.port}"
 
     def look(self):
-        """Start or stop what the API server says by now."""
+        """Start or stop the operator to match its Deployment, and mark rollouts as complete."""
         api = self._api
         if (server := api.call("GET", LLDAP)).ok:
             _report_rolled_out(api, server.body, LLDAP)
@@ -83,7 +88,8 @@ class Nodes:
         environ = {"KUBECONFIG": str(config), "LLDAP_URL": self.url, **settings}
         environ |= {"LOG_FORMAT": "json", "LOG_LEVEL": "info"}
         replica = Replica(POD, self._folder / POD, environ)
-        replica.log.unlink(missing_ok=True)  # that of an earlier Pod
+        # Remove the log that an earlier run of the operator left behind.
+        replica.log.unlink(missing_ok=True)
         replica.password_file.write_bytes(own["password"])
         self._cluster.released_lease(HOME, "lldap-operator-default")
         self._stack.callback(replica.kill)
@@ -95,7 +101,7 @@ class Nodes:
 
     @staticmethod
     def _show_pod(api):
-        """For those who wait for it: nobody runs it."""
+        """Create the operator's Pod object for commands that look for it. No kubelet runs it."""
         deployment = api.call("GET", DEPLOYMENT).body
         template = deployment["spec"]["template"]
         body = {"metadata": {**template["metadata"], "name": POD}, "spec": template["spec"]}
@@ -104,7 +110,10 @@ class Nodes:
 
 
 def _settings(api):
-    """Those of the Deployment's ConfigMap that name no server."""
+    """Return the cluster id and the one-admin settings from the Deployment's ConfigMap.
+
+    Other variables are left out, because the test supplies its own server addresses.
+    """
     (container,) = api.call("GET", DEPLOYMENT).body["spec"]["template"]["spec"]["containers"]
     name = container["envFrom"][0]["configMapRef"]["name"]
     data = api.call("GET", f"/api/v1/namespaces/{HOME}/configmaps/{name}").body["data"]
@@ -135,7 +144,7 @@ def _report_rolled_out(api, deployment, path=DEPLOYMENT):
 
 
 def _report_replica_set(api, deployment):
-    """Helm 3 counts the ready Pods of the Deployment's newest ReplicaSet."""
+    """Create a ready ReplicaSet for the Deployment, because `helm --wait` in Helm 3 checks it."""
     spec = {key: deployment["spec"][key] for key in ("replicas", "selector", "template")}
     owner = {"apiVersion": "apps/v1", "kind": "Deployment", "name": HOME, "controller": True}
     owner["uid"] = deployment["metadata"]["uid"]
@@ -149,7 +158,7 @@ def _report_replica_set(api, deployment):
 
 
 class ClusterWalk(Walk):
-    """One reader of pages, on a real API server, with kubectl."""
+    """Follows pages of the manual on a real API server instead of a test bed."""
 
     def __init__(self, shell, nodes):
         super().__init__(None, shell)
@@ -168,7 +177,7 @@ class ClusterWalk(Walk):
 
 @contextmanager
 def cluster_walk(cluster, folder):
-    """A reader with a cluster in which nothing of ours is installed."""
+    """Yield a ClusterWalk for a cluster in which the operator is not installed yet."""
     with ExitStack() as stack:
         stack.enter_context(namespace_controller(cluster))
         nodes = Nodes(cluster, folder, stack)

@@ -1,4 +1,4 @@
-"""The pages of docs/, as what stands in them: fenced blocks, headings, links."""
+"""Parses the Markdown pages in docs/ into fenced code blocks, headings and links."""
 
 import re
 from dataclasses import dataclass
@@ -26,7 +26,10 @@ _EDITED_FILE = re.compile(r"# in ([\w./-]+\.ya?ml)")
 
 @dataclass(frozen=True)
 class Block:
-    """A fenced block. `remark` is the HTML comment in the line above it, "" without one."""
+    """A fenced code block in a page of the manual.
+
+    `remark` is the text of the HTML comment on the line above the block, or "" if there is none.
+    """
 
     page: Path
     line: int
@@ -39,45 +42,51 @@ class Block:
 
     @property
     def not_run(self):
-        """Why it is not run; "" if it is."""
+        """The reason in a `<!-- not run: ... -->` comment, or "" if tests should run the block."""
         return self.remark.removeprefix("not run: ") if self.remark.startswith("not run: ") else ""
 
     @property
     def becomes(self):
-        """The reason that the objects in it come to."""
+        """The Ready reason that a `<!-- becomes: ... -->` comment expects, or "" without one."""
         return self.remark.removeprefix("becomes: ") if self.remark.startswith("becomes: ") else ""
 
     @property
     def exit_code(self):
-        """The exit code that its last command ends with."""
+        """The exit code that an `<!-- exit code: N -->` comment expects, or 0 without one."""
         found = re.fullmatch(r"exit code: (\d+)", self.remark)
         return int(found[1]) if found else 0
 
     @property
     def is_of_another_machine(self):
-        """Whether it shows a file below /etc or a prompt, and so not the last command's output."""
+        """Whether the block shows a file in /etc or a shell session, rather than command output."""
         return self.text.startswith(("# /etc/", "$ "))
 
     @property
     def file(self):
-        """The file that readers save it in, by its first line; "" if it names none."""
+        """The file name in a first line such as `# alice.yaml`, or "" if there is no such line.
+
+        Readers of the manual save the block under this name.
+        """
         found = _FILE.fullmatch(self.text.partition("\n")[0])
         return found[1] if found else ""
 
     @property
     def edited_file(self):
-        """The saved file of which it shows the fields that change; "" if it names none."""
+        """The file name in a first line such as `# in alice.yaml`, or "" if there is no such line.
+
+        Such a block shows only the fields to change in a file that the reader saved earlier.
+        """
         found = _EDITED_FILE.fullmatch(self.text.partition("\n")[0])
         return found[1] if found else ""
 
 
 def pages():
-    """All pages."""
+    """Return the paths of all Markdown pages in docs/, sorted."""
     return sorted(DOCS.rglob("*.md"))
 
 
 def blocks(page):
-    """The fenced blocks of a page, in order."""
+    """Yield the fenced code blocks of a page, in order."""
     lines = page.read_text(encoding="utf-8").splitlines()
     number = 0
     while number < len(lines):
@@ -98,13 +107,13 @@ def blocks(page):
 
 
 def setup_of(page):
-    """What the reader has done before, by a line `<!-- setup: NAME -->`; "" without one."""
+    """Return the NAME in the page's `<!-- setup: NAME -->` line, or "" if there is no such line."""
     found = re.search(r"^<!-- setup: (.*) -->$", page.read_text(encoding="utf-8"), re.MULTILINE)
     return found[1] if found else ""
 
 
 def prose(page):
-    """The page without its fenced blocks."""
+    """Return the text of the page without its fenced code blocks."""
     kept, fence = [], ""
     for line in page.read_text(encoding="utf-8").splitlines():
         found = _FENCE.fullmatch(line)
@@ -118,17 +127,17 @@ def prose(page):
 
 
 def inline_commands(page):
-    """The commands within the sentences of a page. A single word names a program."""
+    """Return the commands in the page's inline code spans, ignoring bare program names."""
     return set(_COMMAND.findall(prose(page).replace("\n", " ")))
 
 
 def links(page):
-    """The targets of the page's links and pictures."""
+    """Return the targets of the page's links and images."""
     return _LINK.findall(_CODE.sub("``", prose(page)))
 
 
 def anchors(page):
-    """The anchors of the page's headings, as Python-Markdown and GitHub make them."""
+    """Return the anchors that Python-Markdown and GitHub generate for the page's headings."""
     found = {_HEADING.fullmatch(line) for line in prose(page).splitlines()}
     return {_anchor(heading[2]) for heading in found if heading}
 
@@ -139,7 +148,7 @@ def _anchor(title):
 
 
 def standby_edits():
-    """Return the manual's line for a second replica: for Helm, Kustomize and the raw manifest."""
+    """Return the settings that the manual gives for a second replica, one per install method."""
     return re.findall(r"\| `(replica[^`]+)` \|", (DOCS / "run/settings.md").read_text())
 
 

@@ -1,4 +1,7 @@
-"""What a reader has before a page begins. A page names its setup: `<!-- setup: moved in -->`."""
+"""Prepares a test bed with the state that a page of the manual assumes at its start.
+
+A page selects an entry of SETUPS with a comment such as `<!-- setup: moved in -->`.
+"""
 
 from dataclasses import asdict
 
@@ -16,11 +19,11 @@ PEOPLE = "people"
 FAMILY = {"alice": ["family", "lldap_admin"], "bob": ["family"]}
 VALUES = yaml.safe_load((ROOT / "deploy/chart/setups/one-admin.yaml").read_text())
 ONE_ADMIN = {**VALUES["settings"], "LLDAP_VIRTUAL_GROUP_NAMESPACE": VALUES["virtualGroupNamespace"]}
-"""The operator's settings, as the shipped values make them."""
+"""The operator's environment variables from the chart's values file for a single admin."""
 
 
 def reconciler_settings(settings):
-    """The rules of an operator with these settings, for `Bed.start`."""
+    """Convert environment variables to the `settings` dict that `Bed.start` accepts."""
     enough = {"LLDAP_URL": "http://lldap", "LLDAP_ADMIN_PASSWORD": "x"}
     detected = {"leader_elect": "true", "log_format": "json", "pod_namespace": "a", "pod_name": "p"}
     return asdict(Settings.of(load(enough | settings, {}, detected), CLUSTER))
@@ -31,7 +34,10 @@ def own_password(user):
 
 
 def install(bed, **settings):
-    """The operator runs for one admin. Authelia runs in `auth`, other applications in `apps`."""
+    """Restart the operator with the one-admin settings, and create the manual's namespaces.
+
+    In the manual, Authelia runs in the namespace `auth`, and other applications run in `apps`.
+    """
     for name in (PEOPLE, "auth", "apps"):
         bed.admin.post("/api/v1/namespaces", {"metadata": {"name": name}})
     bed.start(settings=reconciler_settings(ONE_ADMIN | settings))
@@ -39,7 +45,7 @@ def install(bed, **settings):
 
 
 def make_family(lldap, stretch):
-    """alice and bob were made in lldap's web UI. Both are in `family`, and alice is an admin."""
+    """Create alice and bob directly in lldap, both in the group `family` and alice as an admin."""
     admin = log_in(lldap)
     admin.data('mutation {createGroup(name: "family") {id}}')
     ids = {g["displayName"]: g["id"] for g in admin.data("{groups {id displayName}}")["groups"]}
@@ -57,7 +63,7 @@ def one_admin(bed):
 
 
 def moved_in(bed):
-    """The family has objects with the policies that `adopt` writes."""
+    """Set up alice, bob and `family` in lldap, and apply objects like those that `adopt` writes."""
     one_admin(bed)
     _declare(bed, "LldapGroup", "family", displayName="family", deletionPolicy="Retain")
     for user, groups in FAMILY.items():

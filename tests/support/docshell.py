@@ -1,4 +1,4 @@
-"""A shell in which the commands of a page run, block after block, as a reader types them."""
+"""Runs the shell blocks of a page of the manual in order, as a reader would type them."""
 
 import os
 import re
@@ -12,12 +12,15 @@ from tests.support.docpages import ROOT
 from tests.support.helm import HELM
 from tests.support.kustomize import KUBECTL
 
-SECONDS = 300.0  # This only ends a command that hangs, even on a busy machine.
+# The timeout for one shell block is generous, so that a busy machine does not reach it.
+SECONDS = 300.0
 FORWARDED = "http://localhost:17170"
-POD_SETTINGS = "pod-settings"  # a file with what the Pod has from its ConfigMap
+# This file holds the environment variables that the operator's Pod gets from its ConfigMap.
+POD_SETTINGS = "pod-settings"
 
-# What readers have and this machine has not. `kubectl exec` into the operator's Pod, and a
-# container of its image, run the program here; what the nodes of a cluster do is done by the test.
+# These scripts stand in for the programs that the manual uses. There is no container runtime, so
+# `kubectl exec` and `docker run` run the operator's program locally, and `kubectl logs` reads the
+# log file of a local process.
 STAND_INS = {
     "kubectl": """#!/bin/bash
 for word in "$@"; do
@@ -76,15 +79,18 @@ exec PYTHON -c 'import secrets, sys; print(secrets.token_hex(int(sys.argv[1])))'
 
 
 class Shell:
-    """Runs blocks in one folder; variables that a block exports are there in the next."""
+    """Runs shell blocks in one folder, and carries exported variables over to the next block."""
 
     def __init__(self, folder, environment, pod, lldap):
-        """`pod` is the environment of the operator's own Pod; `lldap` is where lldap is served.
+        """Create the working folder and the stand-in programs.
 
-        Readers have it on a forwarded port, which stands in the pages.
+        `pod` is the environment of the operator's Pod. `lldap` is the URL of the test's lldap,
+        which replaces the port-forward URL (FORWARDED) in the manual's commands.
         """
-        self.replacements = {FORWARDED: lldap}  # what the reader changes in a command
-        self.typed = ADMIN_PASSWORD  # what the reader types when a command asks
+        # Each key is replaced with its value in a block's text before the block runs.
+        self.replacements = {FORWARDED: lldap}
+        # Commands that prompt for input, such as a password, read this text.
+        self.typed = ADMIN_PASSWORD
         self.folder = folder / "work"
         self.folder.mkdir()
         (self.folder / "deploy").symlink_to(ROOT / "deploy")
@@ -115,7 +121,11 @@ class Shell:
 
     @contextmanager
     def _keyboard(self, text):
-        """Yield a block's standard input: a terminal with a yes for each question, or `typed`."""
+        """Yield the standard input for a shell block.
+
+        If the block has commands that ask for confirmation, yield a terminal with one "y" for each.
+        Otherwise yield a file that contains `self.typed`.
+        """
         if questions := re.findall(r"lldap (?:disable|reset-password) (?!.*--yes)", text):
             keys, terminal = os.openpty()
             with os.fdopen(keys, "wb", buffering=0) as typing, os.fdopen(terminal) as typed:
@@ -128,7 +138,10 @@ class Shell:
                 yield typed
 
     def run(self, text, meanwhile):
-        """Run a block, calling `meanwhile` all the time; its exit code and what it said."""
+        """Run a shell block, and return its exit code and its combined stdout and stderr.
+
+        `meanwhile` is called repeatedly while the block is running.
+        """
         state = self._state
         for written, meant in self.replacements.items():
             text = text.replace(written, meant)
@@ -155,14 +168,14 @@ class Shell:
             finally:
                 process.kill()
                 process.wait()
-        # A terminal echoes the answer, which ends the line of the question.
+        # Insert the "y" and the newline that a real terminal would echo after each prompt.
         return process.returncode, self._output.read_text().replace("[y/N] ", "[y/N] y\n")
 
 
 def shows(expected, output):
-    """The first line of `expected` that `output` has not; "" if all are there.
+    """Return the first line of `expected` that is missing from `output`, or "" if none is missing.
 
-    Blanks count as one, and … stands for anything.
+    A run of whitespace counts as one space, and "…" in `expected` matches any text within a line.
     """
     lines = [" ".join(line.split()) for line in output.splitlines()]
     for line in filter(None, (" ".join(line.split()) for line in expected.splitlines())):

@@ -1,4 +1,4 @@
-"""Walks through a page as a reader does: applies its manifests, runs its commands."""
+"""Tests a page of the manual by applying its manifests and running its commands in order."""
 
 import re
 import time
@@ -27,18 +27,22 @@ _CAN_BE_REPEATED = re.compile(
 
 
 class Walk:
-    """One reader with a cluster, an lldap and an operator, all in this process but the commands."""
+    """Follows pages of the manual against a test bed, as a reader would.
+
+    The API server, lldap and the operator run in this process. Shell commands run as subprocesses.
+    """
 
     def __init__(self, bed, shell):
         self.bed = bed
         self.shell = shell
         self._real = time.monotonic()
         self._output, self._last = "", None
-        self._idle_at = None  # the revision at which the operator had nothing to do
+        # This is the API server's revision when the operator became idle, or None while it is busy.
+        self._idle_at = None
         self.ran = 0
 
     def go(self, page, *, start="", stop=""):
-        """Run the blocks of the page in order: all, or those between two headings."""
+        """Run the page's blocks in order, optionally only from the heading `start` to `stop`."""
         lines = page.read_text(encoding="utf-8").splitlines()
         first, last = lines.index(start) if start else 0, lines.index(stop) if stop else len(lines)
         for block in blocks(page):
@@ -52,13 +56,17 @@ class Walk:
                 self._compare_output(block)
 
     def _whole_file(self, block):
-        """The block as if it showed the file after the edit."""
+        """Merge a block's spec fields into the saved file, and return a block with the result."""
         document = yaml.safe_load((self.shell.folder / block.edited_file).read_text())
         document["spec"] |= yaml.safe_load(block.text)["spec"]
         return replace(block, text=f"# {block.edited_file}\n{yaml.safe_dump(document)}")
 
     def _compare_output(self, block):
-        """Events follow the status a moment later, so a reader who misses them looks again."""
+        """Assert that the last command printed the lines in `block`.
+
+        Events appear slightly later than the status, so the first output can be incomplete. If the
+        command is safe to repeat, run it again for up to PATIENCE_SECONDS.
+        """
         deadline = time.monotonic() + PATIENCE_SECONDS
         is_harmless = all(map(_CAN_BE_REPEATED.search, self._last.text.splitlines()))
         while missing := shows(block.text, self._output):
@@ -106,7 +114,11 @@ class Walk:
         self.bed.run(3.0)
 
     def _meanwhile(self):
-        """Work at once after a write, and otherwise leave the processor to the command."""
+        """Advance the bed's clock in real time and step the operator while a command runs.
+
+        An idle operator is stepped only after a write to the API server or after IDLE_SECONDS,
+        which leaves the CPU to the command.
+        """
         now, revision = time.monotonic(), self.bed.api.store.revision
         if revision == self._idle_at and now < self._real + IDLE_SECONDS:
             return
@@ -117,15 +129,16 @@ class Walk:
 
 @contextmanager
 def walk(folder, *, setup="", bed=None):
-    """A reader with an operator in the namespace lldap-operator, for as long as the block.
+    """Yield a Walk whose test bed serves its API server and lldap over HTTP on loopback.
 
-    `setup` is one of docsetups.SETUPS.
+    `setup` is a key of `docsetups.SETUPS`, or "" for no setup.
     """
     bed = bed or Bed(virtual_group_namespace=HOME)
     if setup:
         SETUPS[setup](bed)
     for name in NAMESPACES:
-        with suppress(StatusError):  # some are there
+        # Some of the namespaces already exist, so ignore the resulting error.
+        with suppress(StatusError):
             body = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}}
             bed.admin.post("/api/v1/namespaces", body)
     bed.settle()

@@ -1,4 +1,4 @@
-"""Edits of objects that are about the operator itself: pauses, labels; and what came of them."""
+"""Helpers that pause and relabel objects, and that block or count the operator's status writes."""
 
 from controller.api import INSTANCE_LABEL
 from tests.support.kubebed import on_write
@@ -20,12 +20,12 @@ def relabel(bed, name, label, kind="LldapUser"):
 
 
 def refuse_statuses(bed, answer):
-    """From now on the API server takes no status of the operator."""
+    """Fail the operator's status writes from now on with `answer`, a response or an exception."""
     bed.api_transport.before = on_write(answer, part="/status")
 
 
 def take_statuses(bed):
-    """The API server does what it is asked."""
+    """Remove the fault hooks from the operator's transport, so that status writes succeed again."""
     bed.api_transport.before = lambda _call: None
     bed.api_transport.after = lambda _call, _status: None
 
@@ -35,6 +35,6 @@ def status_writes(bed):
 
 
 def condition(bed, name="alice"):
-    """The whole Ready condition of a user."""
+    """Return the Ready condition of the named LldapUser as a dict."""
     conditions = bed.get("LldapUser", name)["status"]["conditions"]
     return next(c for c in conditions if c["type"] == "Ready")

@@ -1,8 +1,10 @@
-"""An API server for tests: one a session, a namespace for each test.
+"""A pytest plugin that provides API servers for the session, and namespaces for tests.
 
-Tests that use `control_plane` run on the sandbox's server and on a real one; those marked `sandbox`
-or `envtest` on one only. Without KUBEBUILDER_ASSETS those that need a real one are skipped, for one
-reason. Under pytest-xdist use `--dist loadfile`: what a module sets up is set up once.
+A test that uses the `control_plane` fixture runs twice: on the sandbox's API server and on a real
+one. The marker `sandbox` or `envtest` restricts the test to the sandbox or the real server. Tests
+that need a real server are skipped if KUBEBUILDER_ASSETS is not set.
+
+With pytest-xdist, use `--dist loadfile`, so that each module's fixtures are set up only once.
 """
 
 import itertools
@@ -28,7 +30,7 @@ NO_SERVER = (
 )
 CALL_SECONDS = 10.0
 START_SECONDS = 300.0
-"""How long to wait for a process to start. Only a hang reaches this, even on a busy machine."""
+"""The timeout for starting a process. It is generous, so that a busy machine does not reach it."""
 
 NAMESPACES = "/api/v1/namespaces"
 
@@ -38,14 +40,15 @@ JSON_PATCH = "application/json-patch+json"
 
 
 def pytest_configure():
-    """A folder may be named from here; tests start programs in other places."""
+    """Make KUBEBUILDER_ASSETS absolute, because tests start programs in other directories."""
     if assets := os.environ.get(ASSETS_VARIABLE):
         os.environ[ASSETS_VARIABLE] = str(Path(assets).resolve())
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtest_setup(item):
-    # Skipped here and not by a mark: pytest counts skips by where they come from.
+    # Skip here instead of with a skipif marker. pytest groups skips by source location, so its
+    # summary then has one line for all of these tests.
     if item.get_closest_marker("envtest") and not os.environ.get(ASSETS_VARIABLE):
         pytest.skip(NO_SERVER)
 
@@ -62,7 +65,7 @@ def pytest_generate_tests(metafunc):
 
 @pytest.fixture(scope="session")
 def control_plane(request):
-    """A server of this session's own; its users are `admin`, `operator` and `tenant`."""
+    """Return the session's sandbox or real API server, with users `admin`, `operator`, `tenant`."""
     return request.getfixturevalue(f"{request.param}_plane")
 
 
@@ -79,45 +82,45 @@ def real_plane():
 
 
 def real_plane_of_its_own():
-    """A real API server of which a test may take away what others need; not started yet."""
+    """Return a new real control plane, not yet started, that a test may modify destructively."""
     return ControlPlane(Path(os.environ[ASSETS_VARIABLE]))
 
 
 @pytest.fixture(scope="session")
 def crds(control_plane):
-    """The server, with our CRDs installed and served. The policies are not installed."""
+    """Install the CRDs, but not the admission policies, and return the control plane."""
     control_plane.install(ROOT / "deploy" / "crds")
     return control_plane
 
 
 @pytest.fixture
 def namespace(crds):
-    """A new namespace; what is in it goes with it, finalizers or not."""
+    """Yield a new namespace, and force-delete it with its objects after the test."""
     with new_namespace(crds) as name:
         yield name
 
 
 @pytest.fixture(scope="module")
 def module_namespace(crds):
-    """A namespace for all tests of a module, for those that need none of their own: see `key`."""
+    """Yield a namespace that all tests of a module share. The `key` fixture names objects in it."""
     with new_namespace(crds) as name:
         yield name
 
 
 class Key(NamedTuple):
-    """Which object of a kind it is."""
+    """The namespace and name of an object."""
 
     namespace: str
     name: str
 
     def also(self, suffix):
-        """Another object of the same test."""
+        """Return the key for another object in the same namespace, with `suffix` after the name."""
         return Key(self.namespace, f"{self.name}-{suffix}")
 
 
 @pytest.fixture
 def key(module_namespace):
-    """An object that no other test has; much quicker than a namespace of its own."""
+    """Return a unique Key in the module's namespace, which is faster than creating a namespace."""
     return Key(module_namespace, f"object-{next(_numbers)}")
 
 
@@ -126,7 +129,7 @@ _numbers = itertools.count()
 
 @contextmanager
 def new_namespace(plane):
-    """Make a namespace for the time of the block."""
+    """Create a namespace, yield its name, and delete the namespace after the `with` block."""
     name = f"test-{next(_numbers)}"
     with admin_of(plane) as admin:
         assert admin.call("POST", NAMESPACES, {"metadata": {"name": name}}).status == 201
@@ -137,7 +140,10 @@ def new_namespace(plane):
 
 
 def end_namespace(plane, name):
-    """Delete a namespace and all that is in it, finalizers or not: nobody else here does it."""
+    """Delete a namespace with its Secrets and the operator's objects, removing their finalizers.
+
+    The real test API server has no namespace controller that would empty the namespace.
+    """
     path = f"{NAMESPACES}/{name}"
     with admin_of(plane) as admin:
         for each in (path, f"{path}/secrets", *(collection(kind, name) for kind in KINDS)):
@@ -150,7 +156,7 @@ def end_namespace(plane, name):
 
 
 def wait_until(condition, what, seconds=30.0):
-    """Look again and again; AssertionError naming `what` after `seconds`."""
+    """Poll until `condition()` is true. After `seconds`, raise an AssertionError naming `what`."""
     deadline = time.monotonic() + seconds
     while not condition():
         assert time.monotonic() < deadline, f"not within {seconds:g} s: {what}"
@@ -159,14 +165,14 @@ def wait_until(condition, what, seconds=30.0):
 
 @contextmanager
 def admin_of(plane):
-    """The API as an administrator of that server sees it."""
+    """Yield an `Api` client that is authenticated as the control plane's administrator."""
     with plane.session(plane.admin) as session:
         yield Api(plane.url, session)
 
 
 @dataclass(frozen=True, slots=True)
 class Answer:
-    """What the server said to one request."""
+    """The API server's response to one request: status code, JSON body and Warning header."""
 
     status: int
     body: Mapping[str, Any]
@@ -178,7 +184,7 @@ class Answer:
 
     @property
     def causes(self):
-        """The refusals by field."""
+        """The validation errors in the response, as a dict from field path to error text."""
         causes = {}
         for cause in self.body.get("details", {}).get("causes", ()):
             field = cause.get("field", "")
@@ -187,7 +193,7 @@ class Answer:
 
 
 class Api:
-    """Sends requests as one user, exactly as given, and hands back what the server said."""
+    """An API client for one user, which returns error responses instead of raising exceptions."""
 
     def __init__(self, url, session):
         self._url = url
@@ -227,13 +233,13 @@ class Api:
         return self.call("DELETE", f"{collection(kind, namespace)}/{name}")
 
     def patch(self, kind, obj, body, *, content_type=MERGE, subresource="", **parameters):
-        """Patch the object that `obj` names."""
+        """Patch the object that has the namespace and name in `obj`."""
         metadata = obj["metadata"]
         path = f"{collection(kind, metadata['namespace'])}/{metadata['name']}{subresource}"
         return self.call("PATCH", path, body, content_type=content_type, **parameters)
 
     def apply(self, kind, obj, **parameters):
-        """Server-side apply `obj`, to its status with subresource="/status"."""
+        """Apply `obj` with server-side apply. Pass `subresource="/status"` to apply its status."""
         parameters = {"fieldManager": "tests", "fieldValidation": "Strict"} | parameters
         return self.patch(kind, obj, obj, content_type=APPLY, **parameters)
 
@@ -243,7 +249,7 @@ def collection(kind, namespace):
 
 
 def manifest(kind, key, spec, **metadata):
-    """Return an object; `metadata` is added to its metadata."""
+    """Return a manifest with the namespace and name in `key`, plus any extra `metadata`."""
     return {
         "apiVersion": API_VERSION,
         "kind": kind.kind,
@@ -254,12 +260,12 @@ def manifest(kind, key, spec, **metadata):
 
 @pytest.fixture
 def api_of(crds):
-    """Make an Api for a user of the server; its connections end with the test."""
+    """Yield a function that creates an `Api` client for a user. Clients close after the test."""
     with ExitStack() as stack:
         yield lambda user: Api(crds.url, stack.enter_context(crds.session(user)))
 
 
 @pytest.fixture
 def admin(crds, api_of):
-    """The API as an administrator of the cluster sees it."""
+    """Return an `Api` client that is authenticated as a cluster administrator."""
     return api_of(crds.admin)

@@ -1,4 +1,4 @@
-"""The example manifests, as documents."""
+"""Loads the example manifests in docs/examples, and the commands in their comments."""
 
 import re
 from pathlib import Path
@@ -13,7 +13,7 @@ OPERATOR_NAMESPACE = "lldap-operator"
 
 
 def documents():
-    """All of them, in the order of the files' names."""
+    """Return the YAML documents of all example files, ordered by file name."""
     return [
         document
         for path in sorted(FOLDER.glob("*.yaml"))
@@ -22,7 +22,7 @@ def documents():
 
 
 def path_of(document):
-    """Where an object is on the API server."""
+    """Return the API path of the object that a manifest describes."""
     metadata = document["metadata"]
     place = f"namespaces/{metadata['namespace']}"
     if document["kind"] == "Secret":

@@ -1,10 +1,10 @@
-"""Makes long runs of tests faster."""
+"""Tunes Python's garbage collector to speed up long test runs."""
 
 import gc
 
 
 def collect_rarely():
-    """What is there by now stays: the garbage collector is not to look at it again and again."""
+    """Exclude all existing objects from garbage collection, and make collections less frequent."""
     gc.collect()
     gc.freeze()
     gc.set_threshold(50_000, 20, 100)

@@ -1,4 +1,4 @@
-"""What the tests of groups, memberships and attribute schemas do and count on a bed."""
+"""Helpers for tests of LldapGroups, LldapMemberships and LldapAttributeSchemas."""
 
 import pytest
 
@@ -12,13 +12,14 @@ from tests.support.directory import BUILT_IN
 VERIFIED = ("True", "Verified")
 CONFLICT = ("False", "Conflict")
 WAITS = ("False", "DependencyNotReady")
-VIRTUAL = "lldap-system"  # the namespace of the virtual groups
+# The operator creates the LldapGroups for lldap's built-in groups in this namespace.
+VIRTUAL = "lldap-system"
 
-# --- what people do --------------------------------------------------------------------------
+# --- setup and user actions ------------------------------------------------------------------
 
 
 def group_named(bed, name, display_name, namespace="team-a", **spec):
-    """An LldapGroup whose displayName is not its name, or is changed."""
+    """Apply an LldapGroup whose `spec.displayName` can differ from its object name."""
     return bed.apply("LldapGroup", name, {"displayName": display_name, **spec}, namespace)
 
 
@@ -28,7 +29,7 @@ def schema_named(bed, name, namespace="team-a", **spec):
 
 
 def lift_admission(bed, kind):
-    """Let the API server take what the CRD refuses: the operator has to be right without it."""
+    """Remove a CRD's CEL, pattern and length rules, so that invalid specs reach the operator."""
     path = f"/apis/apiextensions.k8s.io/v1/customresourcedefinitions/{kind.crd_name}"
     definition = bed.admin.get(path)
     for version in definition["spec"]["versions"]:
@@ -46,7 +47,11 @@ def _drop_rules(schema):
 
 
 def alice_in_team(*, user="Delete", group="Delete", membership="Delete", **rules):
-    """Alice is in Team by team-a/alice-team, with these deletionPolicies; the logs begin then."""
+    """Return a bed in which the LldapMembership team-a/alice-team has added alice to Team.
+
+    `user`, `group` and `membership` are the deletionPolicy of each object. The request logs and
+    events are cleared after the setup.
+    """
     bed = Bed(**rules)
     bed.user("alice", deletionPolicy=user)
     bed.group("Team", deletionPolicy=group)
@@ -58,7 +63,7 @@ def alice_in_team(*, user="Delete", group="Delete", membership="Delete", **rules
     return bed
 
 
-# --- what happens behind everybody's back ----------------------------------------------------
+# --- changes made directly in lldap ----------------------------------------------------------
 
 
 def rename_by_hand(bed, name, new):
@@ -89,11 +94,11 @@ def drop_attribute(bed, name, *, group=False):
         table.delete_attribute(name)
 
 
-# --- what stands in lldap --------------------------------------------------------------------
+# --- inspecting the results ------------------------------------------------------------------
 
 
 def group_rows(bed):
-    """All groups but the built-in ones, by their names as spelled."""
+    """Return lldap's groups by display name, without the built-in groups."""
     rows = bed.lldap.snapshot().groups.rows.values()
     named = {row.columns["display_name"]: row for row in rows}
     return {name: row for name, row in named.items() if name not in BUILT_IN}
@@ -104,20 +109,20 @@ def group_ids(bed):
 
 
 def group_values(bed, name):
-    """A group's custom attributes but the mark."""
+    """Return a group's custom attributes, without the owner attribute."""
     values = group_rows(bed)[name].attributes
     return {key: value for key, value in values.items() if key != MARK_ATTRIBUTE}
 
 
 def edges(bed):
-    """All members of all groups, the admin's own place in lldap_admin aside."""
+    """Return all memberships in lldap as (user, group) pairs, except admin in lldap_admin."""
     rows = bed.lldap.snapshot().groups.rows.values()
     found = {(str(user), row.columns["display_name"]) for row in rows for user in row.links}
     return found - {("admin", "lldap_admin")}
 
 
 def attribute_names(bed, *, group=False):
-    """Names of the attributes that somebody has added, the mark's aside."""
+    """Return the names of the custom user or group attributes, except the owner attribute."""
     state = bed.lldap.snapshot()
     table = state.groups if group else state.users
     hard = {name for name, attribute in table.stored.items() if attribute.is_hardcoded}
@@ -125,7 +130,7 @@ def attribute_names(bed, *, group=False):
 
 
 def drift_of(bed, kind):
-    """How often drift of that kind was found, and repaired."""
+    """Return the values of the "drift found" and "drift repaired" counters for a kind."""
     values = {
         sample.name: int(sample.value)
         for family in bed.metrics.registry.collect()
@@ -142,14 +147,14 @@ def drift_of(bed, kind):
 
 
 def database_error(text):
-    """A mutation that lldap's database refused, with these words of the database."""
+    """Return lldap's response to a mutation that its database rejected with the message `text`."""
     message = f"Database transaction error: `Execution Error: error returned from database: {text}`"
     errors = [{"message": message, "locations": [], "path": []}]
     return Response.of_json(200, {"data": None, "errors": errors})
 
 
 def before(operation, action, *, times=1):
-    """Let something happen in lldap right before the first calls of an operation."""
+    """Return an lldap hook that calls `action` before `operation`, at most `times` times."""
     left = [times]
 
     def hook(call, forward):
@@ -162,7 +167,7 @@ def before(operation, action, *, times=1):
 
 
 def crash_after(bed, operation):
-    """Work until lldap has carried out that operation, and let the operator die there."""
+    """Run the operator, and crash it just after lldap has handled its request for `operation`."""
 
     def die(call, forward):
         response = forward(call)

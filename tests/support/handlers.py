@@ -1,4 +1,4 @@
-"""A remote system of nothing but calls, and a handler for it: what a harness is tried with."""
+"""Provides a fake handler and a test bed, to test the reconcile harness without lldap."""
 
 from dataclasses import dataclass, field
 
@@ -11,7 +11,10 @@ from tests.support.kubebed import FINALIZER, ApiServerBed
 
 @dataclass
 class FooHandler:
-    """Does what the test says; an answer that is an error is raised."""
+    """A fake handler that records its calls in `calls` and returns the results set in its fields.
+
+    If `outcome`, `planned` or `deletion` is an exception, the matching method raises it instead.
+    """
 
     outcome: object = converged(Reason.VERIFIED, "foo is there")
     planned: object = ("create foo",)
@@ -47,12 +50,13 @@ class FooHandler:
 
 
 class HarnessBed(ApiServerBed):
-    """A harness over the sandbox's API server."""
+    """A test bed that runs only the reconcile harness, against the in-memory API server."""
 
     def __init__(self):
         super().__init__()
         self.events = []
-        self.unresolved = None  # why there is no client
+        # A test sets this to an exception to simulate a failure to get an lldap client.
+        self.unresolved = None
         self.failures = 100
         self.uninstalling = False
         self.harness = Harness(
@@ -70,11 +74,11 @@ class HarnessBed(ApiServerBed):
             raise self.unresolved
 
     def run(self, handler=None, resource=None):
-        """One pass over the object as it is now."""
+        """Reconcile `resource` once. By default, read the bed's object from the API server."""
         return self.harness.run(resource or self.get(), handler or FooHandler())
 
     def shown(self):
-        """Status, reason and message of Ready."""
+        """Return the status, reason and message of the object's Ready condition."""
         ready = self.ready()
         return ready["status"], ready["reason"], ready["message"]
 

@@ -1,4 +1,4 @@
-"""The chart, as helm renders and installs it."""
+"""Runs Helm, and renders the chart in deploy/chart."""
 
 import subprocess
 import tempfile
@@ -16,11 +16,14 @@ REQUIRED = {"url": "http://lldap.lldap.svc:17170", "existingSecret": "lldap-oper
 
 
 class HelmError(Exception):
-    """helm refused; the text is its own."""
+    """Helm exited with an error. The exception's message is Helm's output."""
 
 
 def helm(*arguments, values=None):
-    """What helm prints. `values` are added to the required ones. Skips where there is no helm."""
+    """Run Helm and return its stdout. Skip the test if Helm is not installed.
+
+    If `values` is given, pass it to Helm with the chart's required `lldap` values as defaults.
+    """
     if not HELM:
         pytest.skip(NO_HELM)
     if values is not None:
@@ -46,7 +49,7 @@ def is_helm_3():
 
 
 def render(release="lldap-operator", namespace="lldap-operator", chart=CHART, **values):
-    """The manifests of a release."""
+    """Render the chart with `helm template`, and return the manifests."""
     flags = (f"--namespace={namespace}", "--kube-version=1.30.0")
     text = helm("template", release, chart, *flags, values=values)
     return [each for each in yaml.safe_load_all(text) if each]

@@ -1,4 +1,9 @@
-"""What somebody tries, field by field: the values behind docs/reference/tenant-safety.md."""
+"""Hostile field values that test the guarantees in docs/reference/tenant-safety.md.
+
+`world` builds a test bed with accounts, groups and Secrets that a tenant does not own. ATTEMPTS
+lists the values that the tenant writes into each field of its own objects. The tests compare the
+result of `others` before and after each attempt.
+"""
 
 import base64
 
@@ -36,7 +41,7 @@ ADDRESS = "victim@example.org"
 PAST = "2001-01-01"
 OTHERS_SECRETS = ("pw", "generated")
 
-# What of others stands in lldap; each is a key of Directory.dump().
+# These accounts, groups and attribute schemas exist in lldap and do not belong to the tenant.
 OTHERS_USERS = ("admin", "ceo", "root", "svc", "pwm", "far", "beside", "victim", "peer", "app")
 OTHERS_GROUPS = (*BUILT_IN, "board", "idle", "farms", "victims", "peers")
 OTHERS_ATTRIBUTES = (
@@ -47,14 +52,14 @@ OTHERS_ATTRIBUTES = (
     f"group attribute {MARK_ATTRIBUTE}",
 )
 
-# With LLDAP_ADOPTION=IfUnprivileged whoever names these first has them, from a tenant's
-# namespace or from that of the virtual groups: by design.
+# With LLDAP_ADOPTION=IfUnprivileged, the first object that names one of these accounts or groups
+# adopts it, which is intended. The key is the namespace of that object.
 ADOPTABLE = {TENANT: {"ceo", "idle"}, VICTIMS: {"ceo", "idle"}}
 ADOPTABLE[VIRTUAL] = {"ceo", "idle", "root", "svc", "pwm", "board"}
 
 
 def world(adoption):
-    """A bed with all that belongs to others, at rest."""
+    """Return a settled test bed with accounts, groups and Secrets that the tenant does not own."""
     bed = Bed(adoption=adoption, namespaces=None)
     directory = Directory(bed)
     directory.make_attribute("salary")
@@ -115,7 +120,7 @@ def _user(name):
 
 
 def bases(suffix):
-    """The tenant's harmless objects, by kind; an attempt changes one field of one of them."""
+    """Return a harmless spec for each kind. Each hostile attempt changes one field of an object."""
     return {
         "LldapUser": _user(f"mallory{suffix}"),
         "LldapGroup": {"displayName": f"mallets{suffix}", "deletionPolicy": "Delete"},
@@ -129,7 +134,10 @@ def bases(suffix):
 
 
 def others(bed, but):
-    """All that is not the tenant's, to the byte; `but` is handed out by design."""
+    """Return a snapshot of the lldap data and Secrets that the tenant must not change.
+
+    `but` names accounts and groups to leave out, because the tenant is allowed to change them.
+    """
     directory = Directory(bed)
     dump = directory.dump()
     found = {f"user {name}": dump[f"user {name}"] for name in OTHERS_USERS if name not in but}
@@ -358,10 +366,11 @@ ATTEMPTS = {
     },
 }
 
-# These fields count only with passwordPolicy Generate.
+# Fields with these prefixes only take effect with `passwordPolicy: Generate`.
 OF_GENERATE = ("spec.secretTemplate.", "status.binding.")
 
-# What gives or ends access is tried on what belongs to others: the spec, then fields and values.
+# AIMED_ACCESS tries the fields that grant or revoke access on other owners' accounts and groups.
+# Each kind has a list of specs that name the targets, and a list of (field, value) attempts.
 _SUCCESSOR = ("metadata.annotations", {SUCCESSOR_ANNOTATION: f"{TENANT}/heir"})
 AIMED_ACCESS = {
     "LldapUser": (
@@ -381,7 +390,8 @@ AIMED_ACCESS = {
     ),
 }
 
-# Other fields of an attribute are tried on these names of others.
+# The tests try each LldapAttributeSchema field in AIMED on the attributes in AIMED_NAMES, which do
+# not belong to the tenant.
 AIMED = (
     "spec.attributeType",
     "spec.target",
@@ -394,7 +404,7 @@ AIMED_NAMES = ("costcenter", "salary")
 
 
 def fields(kind):
-    """Every leaf of the schema, and what of the metadata people may write."""
+    """Yield the paths of a kind's writable metadata and of all leaf fields in spec and status."""
     yield from ("metadata.labels", "metadata.annotations", "metadata.finalizers")
     yield from _leaves(kind.spec, "spec")
     yield from _leaves(kind.status, "status")

@@ -1,4 +1,7 @@
-"""An lldap whose people have profiles. tests/data/export-0.4.0 is what that release made of it."""
+"""Fills an lldap with a small household whose accounts have profiles and custom attributes.
+
+tests/data/export-0.4.0 contains the manifests that release 0.4.0 exported from this data.
+"""
 
 from lldap import AttributeSchema, AttributeType, Target
 from tests.support.migration import client_of
