@@ -1,8 +1,9 @@
-"""`make machines`: the README's commands and an installation, on every Python that we promise.
+"""Runs the README's commands and installs the package on several Python versions (`make machines`).
 
-Each line is one machine that somebody may have. PYTHONS names interpreters that are not on PATH.
-Arguments choose versions of Python. Root runs the archive's case as `nobody`, who must be able to
-start that interpreter.
+Each case simulates a new user's machine and prints its result. The arguments select Python
+versions, and the variable PYTHONS lists interpreters that are not on PATH. If root runs this
+script, the case that unpacks a Git archive runs as the user `nobody`, so that user must be able to
+start the interpreter.
 """
 
 import os
@@ -21,20 +22,21 @@ OLDEST = re.search(r"python_requires = >=(.+)", SETUP)[1]
 IN_IMAGE = re.search(r"python:(\d+\.\d+)", DOCKERFILE)[1]
 NEWEST = "3.14"
 VERSIONS = (OLDEST, IN_IMAGE, NEWEST)
-# Not `--version`: pyenv's stand-ins answer for a Python that they cannot start.
+# Run real code instead of `--version`, because a pyenv shim can report the version of a Python that
+# it cannot start.
 ABOUT = """
 import ensurepip, sys
 print(sys.executable, "%d.%d" % sys.version_info[:2], ensurepip.version())
 """
 LOGIN = "alice logs in"
-# Of the caller's environment, commands get only these variables and those of pip.
+# Commands inherit only these environment variables and the PIP_* variables.
 KEPT = {"PATH", "LANG", "PYTEST_ADDOPTS"}
 LARGEST_MIB = 200
 SECONDS = 7200
 
 
 class FailedError(Exception):
-    """A command did not do what is promised; the text is what it said."""
+    """A command failed or gave an unexpected result. The message is its output or the finding."""
 
 
 def main(versions):
@@ -55,7 +57,10 @@ def main(versions):
 
 
 def interpreters():
-    """For each version the Python whose environments begin with the oldest pip."""
+    """Return the pip version and path of one interpreter for each Python version that is found.
+
+    If a version has several interpreters, choose the interpreter that bundles the oldest pip.
+    """
     folders = [Path(folder) for folder in os.environ["PATH"].split(os.pathsep)]
     folders += Path.home().glob(".pyenv/versions/*/bin")
     paths = [folder / f"python{version}" for folder in folders for version in VERSIONS]
@@ -70,7 +75,7 @@ def interpreters():
 
 
 def case(interpreter, version, what, job):
-    """Print a line; whether it went well, or None if there is no such Python."""
+    """Run `job` and print its result. Return whether it passed, or None without an interpreter."""
     if interpreter is None:
         print(f"{what}: no Python {version} here; PYTHONS=/path/to/python names one", flush=True)
         return None
@@ -99,7 +104,7 @@ def archive_without_root(python):
 
 
 class Machine:
-    """A folder to install into, and a home with nothing in it."""
+    """A simulated fresh machine, made of a folder to install into and an empty home directory."""
 
     def __init__(self, folder):
         self.folder = folder
@@ -114,10 +119,11 @@ class Machine:
             for path in (*self.folder.iterdir(), self.folder):
                 os.chown(path, nobody.pw_uid, nobody.pw_gid)
             self.account = {"user": nobody.pw_uid, "group": nobody.pw_gid, "extra_groups": []}
-            self.environ["PATH"] = f"/usr/local/bin:{os.defpath}"  # Root's may lead into its home.
+            # Root's PATH may include folders in /root, which the user `nobody` cannot read.
+            self.environ["PATH"] = f"/usr/local/bin:{os.defpath}"
 
     def run(self, *command, cwd=None):
-        """What it prints."""
+        """Run a command and return its output. Raise FailedError if its exit code is not 0."""
         done = subprocess.run(
             list(map(str, command)),
             cwd=cwd or self.home,
@@ -168,7 +174,7 @@ class Machine:
         return self.installed(python, f"lldap-operator[sandbox] @ git+file://{ROOT}")
 
     def installed(self, python, *what):
-        """Install it and run its demo, far from any checkout."""
+        """Install with the pip arguments `what` into a new virtualenv, and run the demo from it."""
         environment = Path(tempfile.mkdtemp(dir=self.folder))
         self.run(python, "-m", "venv", environment)
         self.run(environment / "bin/pip", "install", *what)

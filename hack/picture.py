@@ -1,6 +1,7 @@
-"""`make picture` runs the README's example, and draws what it printed as docs/terminal.svg.
+"""Runs the README's example and draws its output as docs/terminal.svg (`make picture`).
 
-kubectl, the plugin and the operator are the real ones, on the sandbox's two servers.
+The example uses the real kubectl, kubectl plugin and operator, with the sandbox's API server and
+lldap.
 """
 
 import io
@@ -15,7 +16,8 @@ from tests.support.docpages import DOCS, ROOT, blocks
 from tests.support.docwalk import walk
 
 PICTURE = DOCS / "terminal.svg"
-# A phone shows these columns in letters of 11 pixels. A desktop does not enlarge them beyond WIDTH.
+# With this many columns, the letters are 11 pixels high on a phone. WIDTH, in pixels, keeps a
+# desktop browser from enlarging the picture further.
 COLUMNS, WIDTH = 50, 460
 (_EXAMPLE,) = (each.text for each in blocks(ROOT / "README.md") if "lldap adopt" in each.text)
 ADOPT, *SHOWN, _ENABLE = _EXAMPLE.splitlines()
@@ -37,7 +39,7 @@ def main():
                 console.print(Text.from_ansi(unwrapped), end="\n\n")
     svg = console.export_svg(title="erik joins and leaves", unique_id="terminal")
     svg = svg.replace("<svg ", f'<svg width="{WIDTH}" ', 1)
-    # The fonts would come from another host.
+    # Remove the @font-face rules, which would load fonts from an external host.
     PICTURE.write_text(re.sub(r"\s*@font-face \{[^}]*\}", "", svg))
 
 

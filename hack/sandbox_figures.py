@@ -1,4 +1,4 @@
-"""`make size` and `make sandbox`: how big the sandbox is, how soon it starts, how much it takes."""
+"""Measures the sandbox's lines of code (`make size`) and its speed (`make sandbox`)."""
 
 import argparse
 import ast
@@ -23,7 +23,7 @@ PEOPLE = 10_000
 
 
 def code_lines(text: str) -> int:
-    """Lines with code on them: no blank ones, comments or docstrings."""
+    """Count the lines of Python source that are not blank, comments or docstrings."""
     tokens = tokenize.generate_tokens(io.StringIO(text).readline)
     lines: set[int] = set()
     for token in tokens:
@@ -41,20 +41,20 @@ def _docstrings(module: ast.Module) -> Iterator[int]:
 
 
 def size(*packages: str) -> int:
-    """Lines of code that people wrote in packages."""
+    """Count the lines of code in the packages, leaving out generated files."""
     files = {file for package in packages for file in (ROOT / package).rglob("*.py")}
     return sum(code_lines(file.read_text(encoding="utf-8")) for file in files - GENERATED)
 
 
 def is_smaller() -> bool:
-    """Print both sizes; whether the sandbox is smaller than the product."""
+    """Print the sizes of the sandbox and the product, and return whether the sandbox is smaller."""
     sandbox, product = size("sandbox"), size(*PRODUCT)
     say(f"sandbox {sandbox:,} lines of code, product {product:,}: {sandbox / product:.0%}")
     return sandbox < product
 
 
 def show_speed() -> None:
-    """Start the command, make and list many users over HTTP, print the times."""
+    """Print how long the sandbox's API server takes to start, and to create and list many users."""
     command = [str(Path(sys.executable).parent / "lldap-operator-sandbox"), "api-server"]
     began = time.monotonic()
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as process:
@@ -73,7 +73,7 @@ def show_speed() -> None:
 
 
 def _processor_seconds(pid: int) -> float:
-    """What a process has used so far: unlike the time on the wall, whatever else runs here."""
+    """Return the CPU time that a process has used, which depends less on load than wall time."""
     fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
@@ -105,7 +105,7 @@ def say(text: str) -> None:
 
 
 def main() -> int:
-    """0 when the sandbox is smaller than the product, else 1."""
+    """Print the figures. Return 0 if the sandbox is smaller than the product, and 1 otherwise."""
     parser = argparse.ArgumentParser(prog="python -m hack.sandbox_figures", description=__doc__)
     parser.add_argument("--speed", action="store_true", help="start it and fill it too")
     if parser.parse_args().speed:

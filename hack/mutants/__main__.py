@@ -1,4 +1,4 @@
-"""`make mutants`: small errors put into the product; the tests that cover their lines notice."""
+"""Puts small bugs (mutants) into the product and checks that tests catch them (`make mutants`)."""
 
 import argparse
 import math
@@ -25,19 +25,21 @@ WANTED = 0.95
 
 
 def main():
-    """Draw mutants, try them, list what survived; 1 if too many did."""
+    """Test a random sample of mutants and list the survivors. Return 1 if too many survived."""
     given = _arguments()
     sample = _Sample(given)
     tests = given.tests or (DECISION_TESTS if given.paths == ["decisions"] else ["tests"])
-    os.environ["HYPOTHESIS_PROFILE"] = "ci"  # A test must fail twice, so with the same examples.
+    # A failing test is run again for confirmation, so Hypothesis must generate the same examples.
+    os.environ["HYPOTHESIS_PROFILE"] = "ci"
     with tempfile.TemporaryDirectory() as folder:
         options = ["-qq", "--tb=native", "-o", "timeout_func_only=true", f"--basetemp={folder}"]
-        options.append("--timeout=120")  # A mutant that blocks never reaches its limit of CPU time.
+        # A mutant that blocks never reaches its CPU time limit, so limit the wall time too.
+        options.append("--timeout=120")
         return pytest.main([*options, "-m", given.marks, *tests], plugins=[sample]) or sample.code
 
 
 class _Sample:
-    """A plugin that tries mutants where pytest would run the tests that it has collected."""
+    """A pytest plugin that replaces the normal test loop with test runs against mutants."""
 
     def __init__(self, given):
         self._given = given

@@ -1,4 +1,4 @@
-"""What can be changed in a source file so that it does something else: one small edit each."""
+"""Finds the possible mutants of a source file, each of which is one small edit."""
 
 import ast
 from dataclasses import dataclass
@@ -26,7 +26,7 @@ _CALCULATED = {
 
 @dataclass(frozen=True, slots=True, order=True)
 class Mutant:
-    """One edit: the text from `begin` to `end` of the file becomes `new`."""
+    """One edit of a file, which replaces the text `old` at `begin:end` with `new`."""
 
     file: str
     line: int
@@ -40,13 +40,13 @@ class Mutant:
         return f"{self.file}:{self.line}: {self.old} -> {self.new}"
 
     def applied(self, source):
-        """The whole file with the edit."""
+        """Return the file's source with this edit applied."""
         assert source[self.begin : self.end] == self.old
         return source[: self.begin] + self.new + source[self.end :]
 
 
 def mutants(file, root):
-    """All edits of a file, in its order; each leaves it a program."""
+    """Return the mutants of a file that still compile, sorted by position."""
     source = file.read_text()
     text = _Text(source)
     name = str(file.relative_to(root))
@@ -60,7 +60,7 @@ def mutants(file, root):
 
 
 class _Text:
-    """Positions of nodes in the whole text. Columns of `ast` count bytes; these lines are ASCII."""
+    """Converts the positions of AST nodes into character offsets in the source text."""
 
     def __init__(self, source):
         self.source = source
@@ -70,7 +70,10 @@ class _Text:
         self._ascii = [line.isascii() for line in source.splitlines()]
 
     def span(self, node):
-        """Begin and end; None for what is on more than one line."""
+        """Return the node's start and end offsets, or None unless it is on a single ASCII line.
+
+        Other lines are left out because `ast` counts columns in bytes, not in characters.
+        """
         if node.end_lineno != node.lineno or not self._ascii[node.lineno - 1]:
             return None
         start = self._starts[node.lineno - 1]
@@ -78,13 +81,14 @@ class _Text:
 
 
 def _executed(tree):
-    """Nodes within functions, without annotations and docstrings."""
+    """Yield the statements and expressions inside functions, except variable annotations."""
     for function in ast.walk(tree):
         if not isinstance(function, ast.FunctionDef):
             continue
         for statement in function.body:
             if isinstance(statement, ast.FunctionDef):
-                continue  # comes by itself
+                # The outer loop visits nested functions separately.
+                continue
             unread = {id(node) for each in _annotations(statement) for node in ast.walk(each)}
             for node in ast.walk(statement):
                 if isinstance(node, ast.expr | ast.stmt) and id(node) not in unread:
@@ -92,7 +96,7 @@ def _executed(tree):
 
 
 def _annotations(statement):
-    """Of variables and attributes: within a function Python does not look at them."""
+    """Yield the variable annotations in a statement. Mutating them would change no behaviour."""
     for node in ast.walk(statement):
         if isinstance(node, ast.AnnAssign):
             yield node.annotation
@@ -122,7 +126,7 @@ def _edits(node, text):
 
 
 def _between(left, right, text, new):
-    """The operator between two operands, which may be in parentheses."""
+    """Yield an edit that replaces the operator between two operands, keeping any parentheses."""
     one, other = text.span(left), text.span(right)
     if new is None or one is None or other is None or left.lineno != right.lineno:
         return
@@ -145,7 +149,11 @@ def _source(node, text):
 
 
 def _is_nothing(value):
-    """Whether None in its place says the same: a False is made True by another edit."""
+    """Return whether a returned expression is the constant None or False.
+
+    Replacing either constant with None would rarely change behaviour. A separate mutant turns False
+    into True.
+    """
     return isinstance(value, ast.Constant) and (value.value is None or value.value is False)
 
 

@@ -1,6 +1,7 @@
-"""Which tests run a statement, and how long they take: learned from one run of each test.
+"""Runs each test once, to record which statements it executes and how much CPU time it takes.
 
-The mutated files report their own statements, because tracing would slow down all other code.
+Only the files to be mutated are instrumented, because a trace function would slow down all other
+code too.
 """
 
 import ast
@@ -14,7 +15,7 @@ from hack.mutants.running import in_fork, run_tests
 
 
 class Covering:
-    """What is known of the tests. `folder` keeps it until one of the files changes."""
+    """The coverage and CPU time of each test, cached in `folder` until one of `files` changes."""
 
     def __init__(self, root, files, folder):
         self._root = root
@@ -26,7 +27,10 @@ class Covering:
         self._passed = {}
 
     def learn(self, functions, items):
-        """Run the tests that are new. Return those that do not pass, which are left out."""
+        """Measure the tests that are not cached yet, and return the tests that did not pass.
+
+        A test that did not pass here is not run against mutants.
+        """
         known = self._read()
         new = [item for item in items if item.nodeid not in known]
         if signal := in_fork(lambda: self._measure(functions, new))[1]:
@@ -36,9 +40,11 @@ class Covering:
         return [item for item in items if item not in self._passed]
 
     def tests(self, file, line, budget):
-        """Return tests that run the line, as many as `budget` seconds allow.
+        """Return tests that execute the line, up to a total of `budget` CPU seconds.
 
-        The fast ones come first, but a test waits for each that has taken its way through the file.
+        Fast tests come first. Tests that execute the same statements of the file are ranked by
+        their cumulative time, so that many similar tests do not use up the budget. The first test
+        is returned even if it exceeds the budget.
         """
         statement = max(
             node.lineno
@@ -85,7 +91,7 @@ class Covering:
 
 
 class _Reporting(ast.NodeTransformer):
-    """Puts a call of `statement_reached` before each statement."""
+    """Inserts a call to `statement_reached` before each statement that is not at module level."""
 
     def __init__(self, file):
         self._file = file

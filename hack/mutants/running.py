@@ -1,7 +1,7 @@
-"""Runs collected tests in a fork, in which the product's functions can be given other code.
+"""Runs collected tests in a forked process, where the code of the product's functions is replaced.
 
-So pytest starts once for all mutants, and no file changes. What a function has returned while
-modules were imported stays as it is, and so do the programs that a test starts.
+Forking lets pytest start only once for all mutants, and no source file changes on disk. A mutant
+does not affect values that were computed at import time, or subprocesses that a test starts.
 """
 
 import contextlib
@@ -19,10 +19,11 @@ _Cached = type(functools.cache(len))
 
 
 class Functions:
-    """The functions and methods that are imported by now."""
+    """An index of all loaded functions and methods, used to replace their code in place."""
 
     def __init__(self):
-        gc.unfreeze()  # Frozen objects are not listed.
+        # `gc.get_objects` does not list frozen objects.
+        gc.unfreeze()
         self._found = defaultdict(list)
         self._caches = defaultdict(list)
         for each in gc.get_objects():
@@ -33,16 +34,20 @@ class Functions:
         gc.freeze()
 
     def clear_caches(self, file):
-        """Make the file's cached functions run again."""
+        """Clear the `functools` caches of the file's functions, so that their code runs again."""
         for each in self._caches[str(file)]:
             each.cache_clear()
 
     def replace(self, file, source):
-        """Give the functions of the file the code that `source` has on the same lines."""
+        """Compile `source`, and swap its code into the loaded functions of `file`.
+
+        Functions are matched by their qualified name and first line number.
+        """
         self.clear_caches(file)
         for code in _outer_functions(compile(source, str(file), "exec")):
             for function in self._found[_place(code)]:
-                # A method keeps its cell for super() even if the mutant has lost that call.
+                # Keep the original free variables. A mutant that removes a super() call loses
+                # `__class__`, and Python rejects code that does not match the function's closure.
                 function.__code__ = code.replace(co_freevars=function.__code__.co_freevars)
 
 
@@ -58,14 +63,17 @@ def _outer_functions(code):
 
 
 def run_tests(items):
-    """Run one test after the other, and yield each with whether it has passed."""
+    """Run the tests in order, and yield a pair (test, passed) for each test."""
     for item, following in zip(items, [*items[1:], None], strict=False):
         reports = runtestprotocol(item, log=False, nextitem=following)
         yield item, all(report.passed for report in reports)
 
 
 def in_fork(generate):
-    """Return what `generate()` yields in a fork, and the signal that has ended the fork, or 0."""
+    """Run the generator function `generate` in a forked process.
+
+    Return the values that it yielded, and the signal that killed the process (0 for a normal exit).
+    """
     reading, writing = os.pipe()
     if not (child := os.fork()):
         try:

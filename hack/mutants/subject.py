@@ -1,4 +1,4 @@
-"""What is mutated, and the mutants that are known to change nothing."""
+"""Lists the files to mutate, their tests, and the mutants that cannot change any behaviour."""
 
 import pkgutil
 
@@ -91,11 +91,14 @@ EQUIVALENT = {
         "==",
     ): "a set of one key instead of the key: only larger",
 }
-"""By file, line, old and new text: why no test can see the difference."""
+"""Why each equivalent mutant changes no behaviour, keyed by file, source line, old and new text."""
 
 
 def files(root, paths=()):
-    """The files whose paths begin so. Without paths: reconcilers, harness, queue and caches."""
+    """Return the product's files whose paths start with one of `paths`.
+
+    Without `paths`, return the default selection in `_PATTERNS`.
+    """
     if not paths:
         return sorted({file for pattern in _PATTERNS for file in root.glob(pattern)})
     product = [file for folder in _PRODUCT for file in (root / folder).rglob("*.py")]
@@ -106,7 +109,7 @@ def files(root, paths=()):
 
 
 def warm_up():
-    """Load what the test bed loads at its first use, so that the forks need not."""
+    """Run a test bed once before forking, so that the forks do not repeat its lazy loading."""
     bed = pkgutil.resolve_name("tests.support.bed:Bed")()  # pytest has to import it first.
     bed.user("alice")
     bed.settle()

@@ -1,4 +1,4 @@
-"""Runs tests against a mutant. Only a failure that the mutant has caused counts."""
+"""Runs tests against a mutant, and verifies that a failure is really caused by the mutant."""
 
 import contextlib
 import resource
@@ -8,15 +8,20 @@ from dataclasses import dataclass
 from hack.mutants.candidates import Mutant
 from hack.mutants.running import in_fork, run_tests
 
-# A test hangs after so much CPU time. Time on the clock would depend on the machine's load.
+# A test counts as hanging after SLOWER times its usual CPU time, plus SPARE_SECONDS. A limit on
+# wall time would depend on the machine's load.
 SLOWER = 4.0
 SPARE_SECONDS = 3.0
-MOST_BYTES = 4 * 2**30  # A loop that never ends must not take all of the machine's memory.
+# Limit the memory, so that a mutant with an endless loop cannot exhaust the machine.
+MOST_BYTES = 4 * 2**30
 
 
 @dataclass(frozen=True, slots=True)
 class Verdict:
-    """What became of a mutant: killed, hanging (killed as well), survived or not covered."""
+    """The result of testing one mutant.
+
+    `word` is "killed", "hanging" (which counts as killed), "survived" or "not covered".
+    """
 
     mutant: Mutant
     word: str
@@ -29,7 +34,7 @@ class Verdict:
 
 
 class Trial:
-    """Tries one mutant after the other."""
+    """Runs tests against one mutant at a time, in forked processes."""
 
     def __init__(self, root, functions, seconds_of):
         self._root = root
@@ -37,7 +42,11 @@ class Trial:
         self._seconds_of = seconds_of
 
     def try_out(self, mutant, items):
-        """Look for a test that fails with the mutant, again by itself, and passes without it."""
+        """Run the tests `items` against the mutant, and return the verdict.
+
+        To rule out flaky tests, a failing test kills the mutant only if it fails again when run
+        alone and passes on the original code.
+        """
         file = self._root / mutant.file
         source = file.read_text()
         mutated = mutant.applied(source)
@@ -52,7 +61,10 @@ class Trial:
         return Verdict(mutant, "survived" if items else "not covered", done)
 
     def _count_passing(self, file, source, items):
-        """Return how many tests pass before the first that fails, and the signal that ended it."""
+        """Run the tests in a fork, with `source` as the file's code, until a test fails.
+
+        Return the number of tests that passed, and the signal that killed the fork, or 0.
+        """
 
         def run():
             with contextlib.suppress(ValueError):  # macOS refuses this limit.

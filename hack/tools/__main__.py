@@ -1,4 +1,4 @@
-"""`python -m hack.tools envtest` and `python -m hack.tools debian`."""
+"""Builds a Kubernetes control plane (`envtest`), or fetches promtool and libfaketime (`debian`)."""
 
 import argparse
 import sys
@@ -8,7 +8,7 @@ from hack.tools.cache import ToolError
 
 
 def main():
-    """Do what is asked: 0 when it is done, 1 with the reason when it cannot be done here."""
+    """Build or fetch the requested programs. Return 0, or print the error and return 1."""
     parser = argparse.ArgumentParser(prog="python -m hack.tools", description=__doc__)
     parser.add_argument("what", choices=["envtest", "debian"])
     parser.add_argument("--only", action="append", choices=gomodules.PROGRAMS)

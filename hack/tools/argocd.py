@@ -1,4 +1,4 @@
-"""`python -m hack.tools.argocd`: Argo CD and the programs that it runs, from conda-forge."""
+"""Installs Argo CD and the programs it needs from conda-forge (`python -m hack.tools.argocd`)."""
 
 import sys
 
@@ -6,7 +6,7 @@ from hack.tools import condaforge, helm
 from hack.tools.cache import ToolError, folder
 
 VERSION = "3.4.3"
-# argocd-cli is the whole program: ARGOCD_BINARY_NAME turns it into each of Argo CD's servers.
+# The argocd-cli binary also contains Argo CD's servers. ARGOCD_BINARY_NAME selects which to run.
 PACKAGES = (f"argocd-cli={VERSION}", f"kubernetes-helm={helm.VERSION}", "kustomize", "redis-server")
 PREFIX = folder("argocd", VERSION)
 PROGRAMS = PREFIX / "bin"

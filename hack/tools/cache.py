@@ -1,4 +1,4 @@
-"""Where the programs are kept."""
+"""Locates the cache directory for the programs that tests need, and finds programs in it."""
 
 import os
 import shutil
@@ -9,26 +9,26 @@ PROMTOOL = "usr/bin/promtool"
 
 
 class ToolError(Exception):
-    """A program cannot be had here; the text says why, and what to do."""
+    """A program could not be downloaded or built. The message is shown to the developer."""
 
 
 def folder(*parts):
-    """A folder of the cache; it need not be there."""
+    """Return the path of a folder in the cache, without creating the folder."""
     base = os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache"
     return Path(base, "lldap-operator", *parts)
 
 
 def debian(path):
-    """A file of the Debian packages that `make tools` unpacks, at its path in the package."""
+    """Return where `make tools` stores the file that has `path` in its Debian package."""
     return folder("debian") / path
 
 
 def promtool():
-    """The one on PATH, else the one of the cache; empty if there is none."""
+    """Return the path of promtool on PATH or else in the cache, or "" if it is missing."""
     cached = debian(PROMTOOL)
     return shutil.which("promtool") or (str(cached) if cached.exists() else "")
 
 
 def faketime():
-    """libfaketime, installed or of the cache; None if there is none."""
+    """Return the path of libfaketime on the system or else in the cache, or None if missing."""
     return next((file for file in (Path("/", FAKETIME), debian(FAKETIME)) if file.exists()), None)

@@ -8,7 +8,10 @@ from hack.tools.cache import ToolError
 
 
 def install(prefix, *packages):
-    """Put the packages below `prefix` unless they are there. Raises ToolError."""
+    """Install the packages into `prefix`, unless an earlier call completed there.
+
+    Raise ToolError if neither micromamba nor conda is available, or if the installation fails.
+    """
     done = prefix / "installed"
     if done.exists():
         return

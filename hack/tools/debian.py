@@ -1,4 +1,7 @@
-"""promtool and libfaketime from Debian's packages, which apt checks; nothing is installed."""
+"""Extracts promtool and libfaketime from Debian packages into the cache.
+
+apt downloads and verifies the packages, but does not install them on the system.
+"""
 
 import shutil
 import subprocess
@@ -8,13 +11,13 @@ from pathlib import Path
 from hack.tools.cache import FAKETIME, PROMTOOL, ToolError, debian
 
 FILES = {"prometheus": PROMTOOL, "libfaketime": FAKETIME}
-"""The one file of each package that is kept."""
+"""The path of the file to extract from each Debian package."""
 SECONDS = 120.0
 NO_APT = "there is no apt-get and dpkg-deb here: put {names} on this machine by other means"
 
 
 def unpack(say):
-    """Put the files into the cache that are not there yet. Raises ToolError."""
+    """Fetch the files that are missing from the cache. Raise ToolError if that fails."""
     missing = {package: path for package, path in FILES.items() if not debian(path).exists()}
     if not missing:
         return
@@ -27,10 +30,14 @@ def unpack(say):
 
 
 def _download(package, temporary):
-    """The package, unpacked; with a new list of packages if the old one does not lead to it."""
+    """Download and unpack a package, and return the folder that holds its files.
+
+    If the download fails, run `apt-get update` and try once more.
+    """
     place = temporary / package
     place.mkdir()
-    # As who runs this: apt's own user may not write into the folder, and it would complain.
+    # Download as the current user. Otherwise apt warns that its unprivileged user cannot write to
+    # the temporary folder.
     download = ("apt-get", "download", package, "-o", "APT::Sandbox::User=root")
     if not _runs(*download, cwd=place):
         _runs("apt-get", "update", cwd=place)
@@ -45,7 +52,7 @@ def _download(package, temporary):
 
 
 def _runs(*command, cwd):
-    """Whether it ends in time and well."""
+    """Run a command, and return whether it succeeded within the timeout."""
     try:
         subprocess.run(command, cwd=cwd, stdout=subprocess.DEVNULL, check=True, timeout=SECONDS)
     except subprocess.SubprocessError:
@@ -56,7 +63,7 @@ def _runs(*command, cwd):
 def _keep(files, path):
     target = debian(path)
     target.parent.mkdir(parents=True, exist_ok=True)
-    # Beside its place and then renamed: another run may do the same now.
+    # Copy to a temporary folder and rename, so that a concurrent run never sees a partial file.
     with tempfile.TemporaryDirectory(dir=target.parent) as beside:
         copy = Path(shutil.copy(files / path, beside))
         copy.rename(target)

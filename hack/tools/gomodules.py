@@ -1,4 +1,4 @@
-"""A control plane, built from their Go modules as the files in modules/ lock them."""
+"""Builds etcd and the Kubernetes control plane from the Go modules that are pinned in modules/."""
 
 import os
 import re
@@ -10,7 +10,8 @@ from hack.tools.cache import ToolError, folder
 
 LOCKED = Path(__file__).parent / "modules"
 MODULES = {"etcd": "go.etcd.io/etcd/server/v3", "kubernetes": "k8s.io/kubernetes"}
-PROGRAMS = {  # the folder of each one's lock, and its package in the module
+# For each program, the folder in modules/ with its go.mod, and its package path within the module.
+PROGRAMS = {
     "etcd": ("etcd", ""),
     "kube-apiserver": ("kubernetes", "/cmd/kube-apiserver"),
     "kube-controller-manager": ("kubernetes", "/cmd/kube-controller-manager"),
@@ -24,7 +25,10 @@ NOT_BUILT = "go did not build {name} {version} (exit code {code}); what it said 
 
 
 def envtest(say, programs=()):
-    """Build these programs or all, unless they are there; their folder. Raises ToolError."""
+    """Build the missing programs among `programs` (default: all), and return their folder.
+
+    Raise ToolError if Go is not installed or a build fails.
+    """
     for name in programs or PROGRAMS:
         if not (_assets() / name).exists():
             _build(name, _assets() / name, say)
@@ -32,7 +36,7 @@ def envtest(say, programs=()):
 
 
 def find(name, assets):
-    """A program among `assets`, else the one that was built here; None if there is none."""
+    """Return the program's path in the folder `assets` or else in the cache, or None if missing."""
     return next((each / name for each in (assets, _assets()) if (each / name).exists()), None)
 
 
@@ -41,7 +45,7 @@ def _assets():
 
 
 def version(name):
-    """The version of a program that is locked, without its v."""
+    """Return the program's version as pinned in go.mod, without the leading "v"."""
     return _locked(name, rf"\t?(?:require )?{re.escape(MODULES[PROGRAMS[name][0]])} v(\S+)")
 
 
@@ -53,7 +57,7 @@ def _locked(name, line):
 
 
 def _version_flags(name):
-    """What tells a program its version, which Kubernetes' own build does likewise."""
+    """Return the linker flags that embed a Kubernetes program's version, as upstream does."""
     if name == "etcd":
         return ""
     found = version(name)

@@ -1,4 +1,4 @@
-"""`python -m hack.tools.helm`: helm from conda-forge, or else built from its locked Go module."""
+"""Installs helm from conda-forge or builds it with Go (`python -m hack.tools.helm`)."""
 
 import os
 import re
@@ -15,15 +15,15 @@ VERSION = re.search(r"helm\.sh/helm/v4 v(\S+)", (LOCKED / "go.mod").read_text())
 
 
 def find():
-    """The one on PATH, else the one of the cache; empty if there is none."""
+    """Return the path of helm on PATH or else in the cache, or "" if it is missing."""
     return shutil.which("helm") or shutil.which("helm", path=folder("helm", VERSION)) or ""
 
 
 def install():
-    """Put it into the cache, in the first way that works. Raises ToolError."""
+    """Put helm into the cache, trying micromamba, conda and go. Raise ToolError if all fail."""
     target = folder("helm", VERSION)
     target.mkdir(parents=True, exist_ok=True)
-    # Beside its place and then renamed: another run may do the same now.
+    # Install to a temporary folder and rename, so that a concurrent run never sees a partial file.
     with tempfile.TemporaryDirectory(dir=target) as beside:
         program = Path(beside, "prefix", "bin", "helm")
         for command in _commands(program):

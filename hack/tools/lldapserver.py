@@ -1,4 +1,4 @@
-"""`python -m hack.tools.lldapserver`: lldap from its makers' release, where `.ci/run` looks."""
+"""Downloads the official lldap release for `.ci/run` (`python -m hack.tools.lldapserver`)."""
 
 import hashlib
 import io
@@ -13,13 +13,16 @@ from hack.tools.cache import ToolError
 
 VERSION = "0.6.3"
 URL = f"https://github.com/lldap/lldap/releases/download/v{VERSION}/amd64-lldap.tar.gz"
-# Two packagers of lldap publish this checksum. It was not computed from the archive.
+# This checksum was copied from two packagers of lldap, not computed from the archive itself.
 SHA256 = "e80b50ef39be61de9f1d75182b1e1fa5d82c672261c7e34fd8ffec5455ed3883"
 SECONDS = 120.0
 
 
 def install(folder, url, sha256):
-    """Put the program into the folder unless it is there. Raises ToolError."""
+    """Download lldap and unpack it into `folder`, unless it is already there.
+
+    Raise ToolError if the download fails or the archive's checksum is not `sha256`.
+    """
     target = folder / f"lldap-{VERSION}"
     if target.exists():
         return

@@ -1,4 +1,4 @@
-"""Writes a trace for each of many cases, to show that a restructuring changes no behaviour.
+"""Records the operator's requests and events in many scenarios, to compare two code versions.
 
 python -m hack.traces build/before     (then change the code)
 python -m hack.traces build/after
@@ -47,7 +47,7 @@ def play_plan(plan):
 
 
 def cases(options):
-    """Yield the name, the kind of dates and the function of each case."""
+    """Yield each case's name, its precision of lldap's dates, and the function that runs it."""
     histories = (
         each for each in map(random_history, count()) if re.search(options.steps, str(each))
     )
@@ -81,7 +81,8 @@ def main():
     parser.add_argument("--workloads", default=WORKLOADS, help="a pattern for workloads' names")
     parser.add_argument("--every", type=int, default=4, help="take every n-th crash")
     options = parser.parse_args()
-    if os.environ.get("PYTHONHASHSEED") != "0":  # The order of sets decides the order of calls.
+    # Restart with a fixed hash seed, because the iteration order of sets affects the call order.
+    if os.environ.get("PYTHONHASHSEED") != "0":
         arguments = [sys.executable, "-m", __package__, *sys.argv[1:]]
         os.execve(sys.executable, arguments, {**os.environ, "PYTHONHASHSEED": "0"})
     logging.disable()
@@ -90,7 +91,7 @@ def main():
         with recording(dates) as lines:
             try:
                 play()
-            except Exception as error:  # noqa: BLE001 - A step may not fit such dates.
+            except Exception as error:  # noqa: BLE001 - A step may need precise dates.
                 lines.append(f"ended with {type(error).__name__}")
         (options.folder / f"{name}-{dates}.txt").write_text("\n".join([*lines, ""]))
 

@@ -1,4 +1,4 @@
-"""Records all that an operator on a test bed does, in the order in which it does it."""
+"""Records, in order, the requests and Kubernetes events of an operator on a test bed."""
 
 import random
 from contextlib import ExitStack, contextmanager
@@ -18,7 +18,9 @@ DATES = ("fractions", "seconds", "none")
 def recording(dates="fractions"):
     """Yield a list that gets a line for each call to lldap or the API server, and each event.
 
-    Each lldap that is made meanwhile has such `dates`. Generated passwords come from a fixed seed.
+    `dates` sets how a test bed's lldap, if created inside the block, reports modification dates:
+    with "fractions" of a second, in whole "seconds", or not at all ("none"). Generated passwords
+    come from a fixed seed.
     """
     lines = []
 
@@ -57,7 +59,7 @@ def _observing(owner, name, observer):
 
 
 def _arguments(call):
-    """Leave out the messages of the password protocol, which are random."""
+    """Return a request's GraphQL variables or username, without the random OPAQUE messages."""
     body = orjson.loads(call.data or b"{}")
     return orjson.dumps(body.get("variables") or body.get("username")).decode()
 

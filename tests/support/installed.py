@@ -44,7 +44,7 @@ class InstalledPlane(ControlPlane):
         self.install_definitions()
 
     def install_definitions(self):
-        """Return when the garbage collector and the policies work on our kinds."""
+        """Install the CRDs, and wait until garbage collection and the policies apply to them."""
         self.install(manifests.CRDS)
         self.start_garbage_collector(self._manager)
         key = Key("default", "probe")
@@ -58,7 +58,7 @@ class InstalledPlane(ControlPlane):
 
     @contextmanager
     def namespace_controller(self):
-        """Let the real controller empty and end the deleted namespaces during the block."""
+        """Run the real namespace controller during the block, to finish namespace deletions."""
         self.start_garbage_collector(self._manager, "namespace")
         try:
             yield
@@ -66,7 +66,7 @@ class InstalledPlane(ControlPlane):
             self.install_definitions()
 
     def grant(self, role):
-        """Bind a Role or ClusterRole to the operator; return when it counts."""
+        """Bind a Role or ClusterRole to the operator, and wait until the binding takes effect."""
         kind, name = role["kind"], role["metadata"]["name"]
         namespace = role["metadata"].get("namespace", "")
         binding = {

@@ -1,4 +1,4 @@
-"""The sandbox's API server with our users, and what of the operator writes to it: no lldap."""
+"""A test bed for the operator's writes to Kubernetes, on the sandbox's API server without lldap."""
 
 import functools
 import random
@@ -30,7 +30,7 @@ def _definition():
 
 
 class ApiServerBed:
-    """One API server, a person with all rights, and the operator's own hand on it."""
+    """A sandbox API server with the LldapUser CRD, and clients for an admin and the operator."""
 
     def __init__(self, *written):
         self.clock = FakeClock()
@@ -53,7 +53,7 @@ class ApiServerBed:
         return f"/apis/{API_VERSION}/namespaces/team-a/{LLDAP_USER.plural}/{name}"
 
     def create(self, name="alice", **metadata):
-        """A user that nobody has looked at yet."""
+        """Create an LldapUser, which has no status yet, and return it."""
         spec = {"username": name, "email": f"{name}@example.org", "passwordPolicy": "Ignore"}
         body = {
             "apiVersion": API_VERSION,
@@ -71,19 +71,19 @@ class ApiServerBed:
         return any(item["metadata"]["name"] == name for item in listed["items"])
 
     def merge(self, change, name="alice"):
-        """Change the object as a person, or another controller, does."""
+        """Apply a merge patch to the LldapUser as the admin, and return the updated object."""
         answer = self.admin.patch(
             self.path(name), change, content_type="application/merge-patch+json"
         )
         return Resource(answer)
 
     def delete(self, name="alice"):
-        """Delete it; what is left of it, if finalizers hold it."""
+        """Delete the LldapUser. Return the object if a finalizer keeps it, and None otherwise."""
         self.admin.delete(self.path(name))
         return self.get(name) if self.exists(name) else None
 
     def writes(self):
-        """What the operator tried to write."""
+        """Return the operator's write requests, including the requests that failed."""
         return [a.call for a in self.transport.calls if a.call.method not in {"GET", "HEAD"}]
 
     def ready(self, name="alice"):
@@ -92,7 +92,7 @@ class ApiServerBed:
 
 
 def status_answer(code, reason, message="no", **details):
-    """A Status, as the API server answers a refusal."""
+    """Return an error response with a Status body, as the API server sends it."""
     body = {
         "kind": "Status",
         "apiVersion": "v1",
@@ -110,7 +110,10 @@ def raw_answer(code, body, **headers):
 
 
 def on_write(answer, *, part="", times=10**6):
-    """Answer the first `times` writes whose path ends in `part` so, or fail so."""
+    """Return a transport hook that intercepts the first `times` writes to paths ending in `part`.
+
+    The hook raises `answer` if it is an exception, and otherwise returns it as the response.
+    """
     left = iter(range(times))
 
     def before(call):

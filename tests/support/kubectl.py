@@ -1,4 +1,4 @@
-"""Objects of the four kinds and their Secrets, as people handle them with kubectl."""
+"""Helpers that create, read and change the operator's objects and Secrets, as kubectl would."""
 
 import base64
 
@@ -14,7 +14,10 @@ REASONS = {(kind.kind, reason) for reason in Reason for kind in reason.kinds}
 
 
 class Kubectl:
-    """Works with `admin`, a RestClient, in the namespace `home` unless another is named."""
+    """A mixin with kubectl-like operations, which use the RestClient in `self.admin`.
+
+    The methods work in the namespace `home` unless the caller names another namespace.
+    """
 
     home = "team-a"
 
@@ -27,13 +30,13 @@ class Kubectl:
         return f"{base}/{name}" if name else base
 
     def apply(self, kind, name, spec, namespace="", **metadata):
-        """Create the object, or replace its spec and what of its metadata is given."""
+        """Create or update the object by server-side apply, with this spec and metadata."""
         metadata = {"name": name, "namespace": namespace or self.home, **metadata}
         body = {"apiVersion": API_VERSION, "kind": kind, "metadata": metadata, "spec": spec}
         return self.send(self.path(kind, namespace, name), body)
 
     def send(self, path, body):
-        """Server-side apply."""
+        """Send `body` to `path` as a forced server-side apply."""
         return self.admin.patch(path, body, content_type=APPLY, field_manager="person", force=True)
 
     def user(self, name, namespace="", **spec):
@@ -73,7 +76,7 @@ class Kubectl:
         return self.admin.get(self.path(kind, namespace, name))
 
     def find(self, kind, name, namespace=""):
-        """The object; None if it is not there."""
+        """Return the object, or None if the object or its CRD does not exist."""
         try:
             return self.get(kind, name, namespace)
         except StatusError as error:
@@ -85,38 +88,47 @@ class Kubectl:
         return self.find(kind, name, namespace) is not None
 
     def delete(self, kind, name, namespace="", *, cascade="background"):
-        """`cascade` is kubectl's: one of CASCADES. Without a name, all of the kind are deleted."""
+        """Delete the object, or all objects of the kind in the namespace if `name` is empty.
+
+        `cascade` takes the values of `kubectl delete --cascade`.
+        """
         options = {"propagationPolicy": cascade.capitalize()}
         self.admin.delete(self.path(kind, namespace, name), body=options)
 
     def delete_namespace(self, name):
-        """Delete a namespace, and with it all that is in it."""
+        """Delete a namespace and its contents."""
         self.admin.delete(f"/api/v1/namespaces/{name}")
 
     def names(self, kind, namespace):
-        """The names of the objects of a kind in a namespace."""
+        """Return the names of all objects of a kind in a namespace."""
         items = self.admin.get(self.path(kind, namespace))["items"]
         return [item["metadata"]["name"] for item in items]
 
     def merge(self, kind, name, change, namespace=""):
-        """Change an object, as another controller does."""
+        """Change an object with a JSON merge patch."""
         path = self.path(kind, namespace, name)
         return self.admin.patch(path, change, content_type=MERGE)
 
     def annotate(self, kind, name, annotation, value="true", namespace=""):
-        """Put one of the operator's annotations on an object; None takes it off."""
+        """Set an annotation on an object, or remove the annotation if `value` is None.
+
+        An annotation without a prefix gets the operator's API group as its prefix.
+        """
         key = annotation if "/" in annotation else f"{GROUP}/{annotation}"
         self.merge(kind, name, {"metadata": {"annotations": {key: value}}}, namespace)
 
     def forge(self, kind, name, status, namespace=""):
-        """Write into a status as somebody with rights on it can; None wipes all of it."""
+        """Patch the status subresource as the admin. If `status` is None, remove all its fields."""
         path = self.path(kind, namespace, name) + "/status"
         old = self.get(kind, name, namespace).get("status") or {}
         change = dict.fromkeys(old) if status is None else status
         self.admin.patch(path, {"status": change}, content_type=MERGE)
 
     def ready(self, kind, name, namespace=""):
-        """Status and reason of Ready; the kind can have it by the table of reasons."""
+        """Return the status and reason of the Ready condition, or ("?", "?") if it is missing.
+
+        Also assert that `Reason` lists this reason for the object's kind.
+        """
         conditions = self.get(kind, name, namespace).get("status", {}).get("conditions", [])
         found = next((c for c in conditions if c["type"] == "Ready"), {})
         status, reason = found.get("status", "?"), found.get("reason", "?")
@@ -124,7 +136,11 @@ class Kubectl:
         return status, reason
 
     def current(self, kind, name, namespace=""):
-        """The same; ("?", "?") while it is about an older spec, or nothing is there."""
+        """Return the status and reason of the Ready condition for the object's current generation.
+
+        Return ("?", "?") if the object or the condition is missing, or if the condition describes
+        an older generation.
+        """
         obj = self.find(kind, name, namespace) or {}
         for condition in obj.get("status", {}).get("conditions", []):
             seen = condition.get("observedGeneration") == obj["metadata"]["generation"]
@@ -133,7 +149,7 @@ class Kubectl:
         return "?", "?"
 
     def condition(self, kind, name, about, namespace=""):
-        """The condition of that type; None if the object has none."""
+        """Return the condition of the type `about`, or None if the object has no such condition."""
         conditions = self.get(kind, name, namespace)["status"]["conditions"]
         return next((c for c in conditions if c["type"] == about), None)
 

@@ -1,4 +1,4 @@
-"""What the folders of deploy/ come to, as kubectl builds them."""
+"""Builds the folders of deploy/, and overlays on them, with `kubectl kustomize`."""
 
 import functools
 import shutil
@@ -13,7 +13,11 @@ DEPLOY = ROOT / "deploy"
 
 
 def _kubectl():
-    """The one on PATH; some vendors' only finds out which of those beside it to run."""
+    """Return the path of kubectl, or "" if it is not on PATH.
+
+    Some vendors ship a dispatcher as `kubectl`, with versioned binaries next to it. Prefer
+    `kubectl.1.32` in that case.
+    """
     found = shutil.which("kubectl") or ""
     beside = Path(found).resolve().with_name("kubectl.1.32")
     return str(beside) if found and beside.exists() else found
@@ -30,11 +34,11 @@ FOLDERS = sorted(
     for file in DEPLOY.rglob(pattern)
     if yaml.safe_load(file.read_text())["kind"] == "Kustomization"
 )
-"""Every folder that can be applied; components are parts of others."""
+"""The folders of deploy/ that can be applied on their own, which excludes kustomize components."""
 
 
 def build(folder):
-    """The manifests of a folder, in kubectl's order. Skips the test where there is no kubectl."""
+    """Return the manifests that kustomize builds from a folder. Skip the test without kubectl."""
     return [dict(each) for each in yaml.safe_load_all(_built(DEPLOY / folder)) if each]
 
 
@@ -42,7 +46,7 @@ def build(folder):
 def _built(folder):
     if not KUBECTL:
         pytest.skip(NO_KUBECTL)
-    # No proxy and no home: nothing is fetched and no cluster is asked.
+    # The environment has no proxy, home or PATH, so kubectl finds no kubeconfig and no git.
     built = subprocess.run(
         [KUBECTL, "kustomize", str(folder)],
         env={"HOME": "/nonexistent", "PATH": ""},
@@ -57,14 +61,17 @@ def _built(folder):
 
 
 def overlay(folder, text):
-    """The manifests of an overlay; DEPLOY in `text` stands for the way to deploy/."""
+    """Write `text` as the kustomization.yaml of `folder`, and return the built manifests.
+
+    The word DEPLOY in `text` is replaced with the relative path to deploy/.
+    """
     relative = Path("../" * len(folder.resolve().parts[1:])) / str(DEPLOY)[1:]
     (folder / "kustomization.yaml").write_text(text.replace("DEPLOY", str(relative)))
     return build(folder)
 
 
 def one(manifests, kind, name=""):
-    """The one manifest of that kind, and name if one is given."""
+    """Return the manifest of this kind (and name, if given), and assert that it is unique."""
     found = [
         each
         for each in manifests
@@ -75,7 +82,7 @@ def one(manifests, kind, name=""):
 
 
 def identity(manifest):
-    """What tells an object from another."""
+    """Return the API group, kind, namespace and name, which together identify an object."""
     metadata = manifest["metadata"]
     return (
         manifest["apiVersion"].rpartition("/")[0],

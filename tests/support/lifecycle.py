@@ -6,7 +6,8 @@ from informers import StatusError
 from tests.support.directory import Directory
 
 VERIFIED = ("True", "Verified")
-VIRTUAL = "lldap-system"  # the namespace of the virtual groups
+# The namespace of the LldapGroups that the operator creates for lldap's built-in groups.
+VIRTUAL = "lldap-system"
 POLICIES = {
     "deleted": {"deletionPolicy": "Delete"},
     "retained": {"deletionPolicy": "Retain"},
@@ -17,23 +18,26 @@ MERGE = "application/merge-patch+json"
 
 
 def becomes(bed, kind, name, expected=VERIFIED, namespace="team-a"):
-    """Work until Ready says so."""
+    """Run the operator until the object's Ready condition has the expected status and reason."""
     bed.until(lambda: bed.current(kind, name, namespace) == expected)
 
 
 def goes(bed, kind, name, namespace="team-a"):
-    """Work until the object is gone."""
+    """Run the operator until the object no longer exists."""
     bed.until(lambda: not bed.exists(kind, name, namespace))
 
 
 def delete(bed, kind, name, namespace="team-a"):
-    """Delete the object and work until it is gone."""
+    """Delete the object, and run the operator until the object no longer exists."""
     bed.delete(kind, name, namespace)
     goes(bed, kind, name, namespace)
 
 
 def alice_in_devs(bed, *, user="Delete", group="Delete"):
-    """Alice with a managed password, in devs, with these deletionPolicies."""
+    """Create the user alice with a managed password, as a member of the new group devs.
+
+    `user` and `group` are the deletionPolicy of the LldapUser and of the LldapGroup.
+    """
     bed.secret("pw", b"first-password")
     reference = {"name": "pw", "key": "password"}
     bed.user("alice", passwordPolicy="Manage", passwordSecretRef=reference, deletionPolicy=user)
@@ -45,7 +49,7 @@ def alice_in_devs(bed, *, user="Delete", group="Delete"):
 
 
 def refusal(bed, kind, name, change):
-    """The fields that the API server names when it refuses a change as invalid."""
+    """Assert that the API server rejects a patch with 422, and return the fields that it names."""
     with pytest.raises(StatusError) as refused:
         bed.merge(kind, name, change)
     assert refused.value.code == 422
@@ -53,7 +57,7 @@ def refusal(bed, kind, name, change):
 
 
 def served(bed, crd):
-    """Whether a CRD is there."""
+    """Return whether the CRD exists on the API server."""
     try:
         bed.admin.get(f"{CRDS}/{crd}")
     except StatusError as error:

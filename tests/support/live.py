@@ -1,4 +1,4 @@
-"""The shipped program as a subprocess, against servers of this process."""
+"""Runs the operator as a subprocess, and serves a sandbox lldap for it from the test process."""
 
 import os
 import signal
@@ -24,7 +24,7 @@ CANARY = "S3cr3t-CANARY"
 
 
 class Seen(NamedTuple):
-    """A call that lldap got: from whom, what, and when it began (monotonic)."""
+    """One request to lldap, with its caller, its operation and its monotonic start time."""
 
     caller: str
     operation: str
@@ -32,7 +32,7 @@ class Seen(NamedTuple):
 
 
 class Door:
-    """One way into an lldap: who comes by it is `caller` in the log. See LldapServer."""
+    """A wrapper around lldap that logs each request and attributes it to `caller`."""
 
     def __init__(self, lldap, caller, log):
         self._lldap = lldap
@@ -46,20 +46,21 @@ class Door:
 
 @dataclass
 class LiveLldap:
-    """An lldap on loopback; `seen` is what it was asked, by the doors."""
+    """A sandbox lldap that can be served on loopback. `seen` lists its HTTP requests."""
 
     lldap: Lldap
     seen: list[Seen] = field(default_factory=list)
 
     @contextmanager
     def door(self, caller="operator", port=0):
-        """Serve it at a URL of its own."""
+        """Serve lldap over HTTP and yield the URL. Requests to it are logged under `caller`."""
         door = Door(self.lldap, caller, self.seen)
-        with LldapServer(door, port) as server:  # it only sends
+        # LldapServer only calls `send`, so the wrapper can stand in for lldap.
+        with LldapServer(door, port) as server:
             yield server.url
 
     def directory(self):
-        """All users and groups by name, with their values and links, for comparisons."""
+        """Return all users and groups with their attributes and memberships, for comparisons."""
         state = self.lldap.snapshot()
         return {
             entity: {
@@ -71,20 +72,23 @@ class LiveLldap:
         }
 
     def login(self, user, password):
-        """The status that lldap answers to a login."""
+        """Try to log in to lldap, and return the HTTP status of the response."""
         return simple_login(self.lldap, user, password).status
 
 
 def new_lldap():
-    """An lldap as after its first start."""
+    """Return a freshly initialised lldap that uses the real clock."""
     return LiveLldap(Lldap(SystemClock(), admin_password=ADMIN_PASSWORD))
 
 
 class Replica:
-    """`lldap-operator run` with its own log, ports and credentials."""
+    """One `lldap-operator run` process with its own log, ports and credentials."""
 
     def __init__(self, name, folder, environ, prefix=()):
-        """`prefix` is a command that runs another one in its place."""
+        """Prepare the replica's files and environment, without starting the process.
+
+        `prefix` is a wrapper command that is put in front of the operator's command line.
+        """
         self.name = name
         self._prefix = prefix
         self.folder = folder
@@ -116,7 +120,7 @@ class Replica:
         self.process = None
 
     def start(self):
-        """Start it, or start it anew."""
+        """Start the process. After a restart, its output is appended to the same log."""
         with self.log.open("ab") as log:
             self.process = subprocess.Popen(
                 [*self._prefix, sys.executable, "-m", "controller", "run"],
@@ -134,26 +138,26 @@ class Replica:
         self.process.send_signal(number)
 
     def wait(self, seconds=STOP_SECONDS):
-        """Wait for its end; the exit code."""
+        """Wait for the process to exit, and return its exit code."""
         return self.process.wait(seconds)
 
     def stop(self):
-        """Stop it as a kubelet does; the exit code."""
+        """Stop the process with SIGTERM, as the kubelet does, and return its exit code."""
         self.send_signal(signal.SIGTERM)
         return self.wait()
 
     def kill(self):
-        """Kill it."""
+        """Kill the process if it was started, and wait for it to exit."""
         if self.process is not None:
             self.process.kill()
             self.process.wait()
 
     def text(self):
-        """Its log so far."""
+        """Return the output that the process has logged so far."""
         return self.log.read_text(errors="replace")
 
     def probe(self, path):
-        """What a probe answers; 0 if nothing does."""
+        """Return the HTTP status of a health endpoint, or 0 if the request fails."""
         try:
             return requests.get(
                 f"http://127.0.0.1:{self.health_port}{path}", timeout=5.0
@@ -162,23 +166,23 @@ class Replica:
             return 0
 
     def scrape(self):
-        """/metrics in plain text."""
+        """Return the text of the /metrics endpoint."""
         return requests.get(f"http://127.0.0.1:{self.metrics_port}/metrics", timeout=10.0).text
 
     def wait_ready(self, seconds=START_SECONDS):
-        """Until the readiness probe says so."""
+        """Wait until /readyz returns 200. Fail with the end of the log if the process exits."""
         wait_until(lambda: self.probe("/readyz") == 200 or not self.running, "readiness", seconds)
         assert self.running, self.text()[-3000:]
 
     def wait_working(self, seconds=40.0):
-        """Until it is the leader and its workers run."""
+        """Wait until the replica logs that it has started its workers as the leader."""
         wait_until(lambda: " working" in self.text() or not self.running, "work", seconds)
         assert self.running, self.text()[-3000:]
 
 
 @contextmanager
 def running(*replicas):
-    """Start replicas, and see that none is left."""
+    """Start the replicas, and kill them when the block ends."""
     try:
         for replica in replicas:
             replica.start()

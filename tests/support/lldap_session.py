@@ -1,4 +1,4 @@
-"""How tests talk to an embedded lldap, as its own pages do."""
+"""Helpers that send requests to an in-process sandbox lldap, as lldap's web UI does."""
 
 import base64
 import json
@@ -62,7 +62,7 @@ class Session:
         return str(answer["errors"][0]["message"])
 
     def rights(self):
-        """What the token may read: "none", its "own" account, or all as an "admin"."""
+        """Return the token's access: "none" (rejected), "admin" (can list users) or "own"."""
         answer = self.send("{users {id}}")
         if answer.status == 401:
             return "none"
@@ -74,7 +74,7 @@ class Session:
         return self.data(query, u=user)["createUser"]
 
     def update_user(self, user_id, **fields):
-        """The error, "" if there is none."""
+        """Update the user, and return lldap's error message, or "" on success."""
         query = "mutation($u:UpdateUserInput!){updateUser(user:$u){ok}}"
         answer = json.loads(self.send(query, u={"id": user_id, **fields}).body)
         return str(answer["errors"][0]["message"]) if "errors" in answer else ""
@@ -85,7 +85,10 @@ class Session:
         return {each["name"]: each["value"] for each in shown}
 
     def register(self, user_id, password, version=Version.V0_7, stretch=cheap_stretching):
-        """The statuses of both steps."""
+        """Set a password with OPAQUE, and return the HTTP statuses of the start and finish steps.
+
+        The second status is 0 if the start step failed.
+        """
         registration = client(version, stretch).begin_registration(password.encode(), KeptKey())
         started = post(
             self.lldap,

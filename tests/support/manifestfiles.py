@@ -1,4 +1,4 @@
-"""Manifests as text, and `validate` of them."""
+"""Helpers that build manifests and run the `validate` command on them."""
 
 import io
 
@@ -37,13 +37,16 @@ def secret(name, **fields):
 
 
 def stream_of(content):
-    """Standard input with objects, text or bytes."""
+    """Return a binary stream for standard input, from a list of objects, text or bytes."""
     text = yaml.safe_dump_all(content, sort_keys=False) if isinstance(content, list) else content
     return io.BytesIO(text.encode() if isinstance(text, str) else text)
 
 
 def validate(content="", *flags, paths=("-",), namespace="default"):
-    """The exit code and the lines that it prints. With `namespace=None` it has to assume one."""
+    """Run `validate` on `content`, and return its exit code and its lines of output.
+
+    With `namespace=None`, the command gets no --namespace flag.
+    """
     named = [f"--namespace={namespace}"] if namespace else []
     ran = run_cli("validate", *paths, *named, *flags, stdin=stream_of(content))
     return ran.code, ran.said.removesuffix("\n").split("\n")

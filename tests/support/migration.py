@@ -1,4 +1,4 @@
-"""What the tests of `export` and `import-bootstrap` share."""
+"""Shared helpers for the tests of the `export` and `import-bootstrap` commands."""
 
 import io
 
@@ -12,7 +12,7 @@ from sandbox.lldap.transport import InProcessTransport
 from tests.support.bed import ADMIN_PASSWORD
 from tests.support.commandline import run_on, settings_of
 from tests.support.kubectl import PLURALS
-from tests.support.pictures import jpeg, picture  # noqa: F401 - part of this kit
+from tests.support.pictures import jpeg, picture  # noqa: F401 - re-exported for the tests
 
 VIRTUAL = "lldap-system"
 PLACE = Place("default", VIRTUAL, VIRTUAL)
@@ -28,7 +28,7 @@ def export(bed, *arguments, cluster=True, **environ):
 
 
 class Run:
-    """One run of a command's core: what it made and what it said."""
+    """The manifests and the report that one export or import produced."""
 
     def __init__(self):
         self.stream = io.StringIO()
@@ -37,7 +37,7 @@ class Run:
 
     @property
     def text(self):
-        """The manifests as they are printed."""
+        """The manifests as the YAML text that the command would print."""
         return "".join(manifest.text() for manifest in self.manifests)
 
     @property
@@ -57,7 +57,7 @@ class Run:
         return [line for line in lines if line.startswith(begin)]
 
     def of(self, kind):
-        """The objects of one kind, by name, as YAML is read."""
+        """Parse the YAML text, and return the objects of one kind by name."""
         return {
             each["metadata"]["name"]: each
             for each in yaml.safe_load_all(self.text)
@@ -87,7 +87,7 @@ def objects_in(text):
 
 
 def apply_text(bed, text):
-    """Apply YAML documents as `kubectl apply --server-side` does; what became of them."""
+    """Apply YAML documents as `kubectl apply --server-side` does. Return the stored objects."""
     return [apply_object(bed, each) for each in objects_in(text)]
 
 
@@ -109,7 +109,7 @@ def apply_object(bed, body):
     )
 
 
-# --- what lldap holds -----------------------------------------------------------------------
+# --- Test data in lldap ---------------------------------------------------------------------
 
 
 def declare(client):
@@ -125,7 +125,7 @@ def built_in_id(bed, name):
 
 
 def small(bed):
-    """alice and bob in devs, carol in nothing."""
+    """Create alice, bob and carol in lldap, and put alice and bob in the new group devs."""
     client = client_of(bed)
     for user in ("alice", "bob", "carol"):
         client.create_user(user, f"{user}@example.org")

@@ -1,6 +1,7 @@
-"""Tests stay on loopback, whatever the machine's proxy variables say.
+"""A pytest plugin that fails any test that tries to reach a host other than loopback.
 
-Programs that a test starts get no proxy either; where they connect is not checked.
+The plugin also removes the proxy variables from the environment, so subprocesses do not inherit
+them. The connections of subprocesses are not checked.
 """
 
 import ipaddress
@@ -55,6 +56,10 @@ def assert_nothing_refused():
 
 @pytest.fixture(autouse=True)
 def stays_on_loopback():
-    """Fails the test even if the product has taken the refusal for an outage."""
+    """Fail the test if it tried to reach a host other than loopback.
+
+    The check runs after the test, because the product may catch the PermissionError from the audit
+    hook and treat it as an outage.
+    """
     yield
     assert_nothing_refused()

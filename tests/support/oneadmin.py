@@ -1,4 +1,4 @@
-"""A bed with the shipped setup for one admin, and what that admin does."""
+"""A test bed with the shipped setup for one admin, and helpers for that admin's commands."""
 
 from controller.ownership.recyclestate import recycled_entries
 from tests.support import docsetups
@@ -26,12 +26,12 @@ def wait(bed, seconds=30):
 
 
 def has_own_password(bed, user):
-    """Whether the password of `Directory.make_user` works."""
+    """Return whether the user can log in with the password that `Directory.make_user` set."""
     return bed.login(user, f"{user}'s own password") == 200
 
 
 def in_bin(bed):
-    """Each entry of the recycle bin and its state, by name, as lldap has them."""
+    """Read the recycle bin from lldap, and return each account or group and its state by name."""
     found = bed.operator.directory.client.read_directory()
     entries = recycled_entries([*found.users, *found.groups], bed.operator.settings)
     return {state.name: (entry, state) for entry, state in entries}

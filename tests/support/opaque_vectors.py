@@ -1,4 +1,4 @@
-"""Exchanges that opaque-ke 0.7.0 computed, with the randomness of both sides."""
+"""OPAQUE test vectors recorded from the Rust crate opaque-ke 0.7.0, with their random bytes."""
 
 import json
 from pathlib import Path
@@ -8,7 +8,7 @@ PATH = Path(__file__).parent.parent / "data" / "opaque-0.7.json"
 
 
 class Vector(NamedTuple):
-    """One password: its registration and one login."""
+    """The recorded registration of one password, and one login with that password."""
 
     username: str
     password: bytes
@@ -18,7 +18,7 @@ class Vector(NamedTuple):
 
 
 def load_vectors():
-    """All recorded cases; the parts are named as in the file, without `_hex`."""
+    """Return all test vectors. Their keys are the JSON file's keys without the `_hex` suffix."""
     return [
         Vector(
             case["username"],
@@ -36,7 +36,7 @@ def _parts(recorded):
 
 
 class RecordedRandomness:
-    """Gives the recorded bytes in their order; `left` are those that nobody drew."""
+    """A random source that replays recorded bytes. `left` holds the bytes not yet consumed."""
 
     def __init__(self, *parts):
         self.left = b"".join(parts)

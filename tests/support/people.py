@@ -1,4 +1,4 @@
-"""Objects of the four kinds on a real API server, as people handle them."""
+"""Kubectl-like helpers for the operator's objects on an API server that runs as a process."""
 
 from contextlib import contextmanager
 
@@ -8,7 +8,7 @@ from tests.support.kubectl import Kubectl
 
 
 class People(Kubectl):
-    """Works in one namespace, as an administrator of the cluster. One thread."""
+    """A cluster administrator's client for one namespace. It is not thread-safe."""
 
     def __init__(self, api, namespace, instance="default"):
         self.api = api
@@ -16,12 +16,12 @@ class People(Kubectl):
         self.instance = instance
 
     def apply(self, kind, name, spec, namespace="", **metadata):
-        """See Kubectl."""
+        """Apply the object. Unless `labels` is given, label it for this operator instance."""
         metadata.setdefault("labels", {INSTANCE_LABEL: self.instance})
         return super().apply(kind, name, spec, namespace, **metadata)
 
     def send(self, path, body):
-        """See Kubectl."""
+        """Send `body` to `path` as a forced server-side apply, and assert that it succeeds."""
         answer = self.api.call(
             "PATCH", path, body, content_type=APPLY, fieldManager="people", force="true"
         )
@@ -33,7 +33,7 @@ class People(Kubectl):
         return self.apply("LldapAttributeSchema", name, whole)
 
     def get(self, kind, name, namespace=""):
-        """None if there is none."""
+        """Return the object, or None if the API server responds with an error such as 404."""
         answer = self.api.call("GET", self.path(kind, namespace, name))
         return dict(answer.body) if answer.ok else None
 
@@ -41,7 +41,7 @@ class People(Kubectl):
         assert self.api.call("DELETE", self.path(kind, namespace, name)).ok
 
     def wait(self, kind, name, reason="Verified", seconds=40.0):
-        """Until Ready has that reason for the generation that is there."""
+        """Wait until the Ready condition has `reason` for the object's current generation."""
         wait_until(
             lambda: self.current(kind, name)[1] == reason,
             f"{kind} {name} {reason}: {(self.get(kind, name) or {}).get('status')}",
@@ -57,7 +57,7 @@ class People(Kubectl):
 
 @contextmanager
 def people(cluster, namespace, instance="default"):
-    """People in a namespace, which is made."""
+    """Create the namespace, and yield a `People` client that works in it."""
     cluster.make_namespace(namespace)
     with cluster.api() as api:
         yield People(api, namespace, instance)

@@ -16,7 +16,7 @@ SERVERS = ["sandbox", pytest.param("real", marks=[pytest.mark.envtest, pytest.ma
 
 @functools.cache
 def roles():
-    """The operator's Roles and ClusterRoles, as if it were installed into the beds' namespace."""
+    """Return the operator's Roles and ClusterRoles, adapted to the test beds' namespace."""
     found = copy.deepcopy(list(manifests.roles()))
     for role in found:
         if role["kind"] == "Role":
@@ -29,7 +29,7 @@ def roles():
 
 @functools.cache
 def policies():
-    """The admission policies and their bindings, each with its path."""
+    """Return the API path and the manifest of each admission policy and policy binding."""
     return [
         (f"/apis/{each['apiVersion']}/{INSTALLABLE[each['kind']]}", each)
         for folder in (manifests.GENERATED_PASSWORDS, manifests.POLICIES)
@@ -39,7 +39,7 @@ def policies():
 
 
 def sandbox_access(granted):
-    """The arguments of an ApiServer on which the token "operator" has these roles."""
+    """Return ApiServer arguments that give the token "operator" the roles in `granted`."""
     rules = [
         Rule(
             verbs=rule["verbs"],

@@ -1,8 +1,8 @@
-"""Pictures of any size."""
+"""Builds JPEG images of a chosen size, for tests of avatars and photo attributes."""
 
 import base64
 
-# One grey square, which every release of lldap takes for a JPEG.
+# A JPEG of a grey square, split after its start marker. Every lldap release accepts this image.
 _SOI = "ffd8"
 _REST = (
     "ffe000104a46494600010100000100010000ffdb004300080606070605080707070909080a0c140d0c0b0b0c1912"
@@ -13,7 +13,7 @@ _REST = (
 
 
 def jpeg(size=2000):
-    """A picture of about that many bytes: the square and comments."""
+    """Return a grey square as a JPEG, padded with comment segments to about `size` bytes."""
     comments = b""
     while size - len(comments) > 400:
         length = min(size - len(comments), 60_000)
@@ -22,5 +22,5 @@ def jpeg(size=2000):
 
 
 def picture(size=2000):
-    """The same as lldap keeps it."""
+    """Return a JPEG of about `size` bytes in base64, the encoding that lldap's API uses."""
     return base64.b64encode(jpeg(size)).decode()

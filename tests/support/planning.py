@@ -1,4 +1,4 @@
-"""`plan` on the servers of a bed."""
+"""Helpers that run the `plan` command on a test bed and compare its output with real changes."""
 
 import json
 from unittest.mock import patch
@@ -11,9 +11,10 @@ from tests.support.migration import apply_object
 
 
 def run_reading(bed, *words, answer=lambda _call: None, **options):
-    """Run a command that must not even try to write.
+    """Run a command, and assert that it attempts no write.
 
-    `answer` may answer a call in the place of the API server.
+    `answer` is called before each request to the API server. If it returns a response, the command
+    gets that response instead of the server's.
     """
     api, writes = bed.operators_transport(), []
     api.before = answer
@@ -25,10 +26,10 @@ def run_reading(bed, *words, answer=lambda _call: None, **options):
 
 
 def plan(bed, objects, *flags, context=None, **options):
-    """Plan objects on standard input, or with None those that the flags name.
+    """Run `plan` with `objects` on standard input, and return the exit code and the output.
 
-    Returns the exit code and the output. With `context`, the namespace of the kubeconfig's
-    context, no --namespace is given.
+    If `objects` is None, `flags` must name the input. `context` sets the namespace of the
+    kubeconfig's context, and the command then gets no --namespace flag.
     """
     inputs = [] if objects is None else ["-"] if context else ["-", f"--namespace={bed.home}"]
     stdin = stream_of(objects or "")
@@ -37,26 +38,30 @@ def plan(bed, objects, *flags, context=None, **options):
 
 
 def report(bed, objects, *flags):
-    """The plan as JSON, without the warnings that standard error has before it."""
+    """Run `plan --output=json` and return the parsed JSON, skipping the warnings before it."""
     text = plan(bed, objects, *flags, "--output=json")[1]
     return json.loads(text[text.index("{\n") :])
 
 
 def lines(bed, objects, *flags, **options):
-    """The lines of a plan without columns."""
+    """Run `plan` and return its lines, with the padding between columns reduced to one space."""
     text = plan(bed, objects, *flags, **options)[1]
     return [" ".join(line.split()) for line in text.splitlines()]
 
 
 def apply(bed, objects):
-    """Apply objects server-side, and let the operator work."""
+    """Apply the objects server-side, and run the operator for three seconds on the test clock."""
     for each in objects:
         apply_object(bed, each | {"metadata": {"namespace": bed.home} | each["metadata"]})
     bed.run(3)
 
 
 def observe(bed):
-    """Each user's uuid, groups, password and whether it is disabled; each group's uuid."""
+    """Return a snapshot of lldap's accounts and groups, keyed by name and UUID.
+
+    An account's value holds its groups, its stored password and whether it is disabled. A group's
+    value is the placeholder `NOTHING`.
+    """
     with bed.lldap.database() as store:
         groups = {
             (row.columns["display_name"], row.columns["uuid"]): set(row.links)
@@ -77,6 +82,7 @@ NOTHING = (frozenset(), None, False)
 
 
 def happened(before, after):
+    """Yield the changes between two snapshots that `observe` returned."""
     yield from ((name, "delete") for name, _ in before.keys() - after.keys())
     yield from ((name, "create") for name, _ in after.keys() - before.keys())
     for key, (groups, password, disabled) in after.items():
@@ -90,6 +96,7 @@ def happened(before, after):
 
 
 def foreseen(said):
+    """Yield the changes that a JSON plan predicts, in the format that `happened` yields."""
     for each in (each for each in said["changes"] if each["type"] in {"user", "group"}):
         words = {each["action"], *each["steps"]} & {
             "create",

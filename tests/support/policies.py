@@ -1,4 +1,4 @@
-"""A server under the admission policies: a tenant, an operator, and objects older than those."""
+"""Fixtures to test the shipped admission policies as a tenant, a user editor or the operator."""
 
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -28,7 +28,11 @@ def documents():
 
 @dataclass(frozen=True)
 class PolicyNamespace:
-    """A namespace with people in it. `older` came before the policies, which refuse its label."""
+    """A test namespace on an API server that enforces the admission policies.
+
+    `older` is an LldapUser with an invalid instance label, created before the policies were
+    installed.
+    """
 
     plane: ControlPlane
     namespace: str
@@ -54,7 +58,8 @@ def policy_namespace(crds):
 
 def grant(admin, namespace, plane):
     if isinstance(plane, SandboxPlane):
-        return  # its users have their rights from the start
+        # A SandboxPlane gets its users' permissions at startup, not from RBAC objects.
+        return
     for who, rules in ROLES.items():
         user = getattr(plane, who)
         name = who.replace("_", "-")
@@ -71,9 +76,9 @@ def grant(admin, namespace, plane):
 
 @contextmanager
 def policies_on(plane, namespace):
-    """Install the policies until the end of the block, and see that they are on, then off.
+    """Enforce the admission policies during the block, and wait for their removal afterwards.
 
-    They are the server's, so tests of other modules would meet them.
+    The policies are cluster-wide, so they would otherwise affect the tests of other modules.
     """
     plane.install(FOLDER)
     with admin_of(plane) as admin:
@@ -88,7 +93,7 @@ def policies_on(plane, namespace):
 
 
 def denials(plane, admin, namespace):
-    """Ask something that each policy in turn denies, without doing it."""
+    """Send four dry-run requests that violate the policies, and return whether each was denied."""
     key = Key(namespace, "older")
     mislabelled = manifest(LLDAP_USER, key.also("x"), SPEC, labels=MISLABELLED)
     marked = manifest(LLDAP_USER, key.also("x"), SPEC, annotations=MARKED)
@@ -116,7 +121,7 @@ def tenant(policy_namespace, api_of):
 
 @pytest.fixture
 def user_editor(policy_namespace, api_of):
-    """Somebody who may write LldapUsers and no other kind."""
+    """Return a client that may create and patch LldapUsers, but no other kind."""
     return api_of(policy_namespace.plane.user_editor)
 
 

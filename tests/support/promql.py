@@ -1,4 +1,4 @@
-"""The expressions of alerts and dashboard, as far as a test needs to read them."""
+"""Reads the shipped alerts and dashboard, and finds the metrics that their PromQL uses."""
 
 import json
 import re
@@ -19,14 +19,14 @@ NAME = re.compile(r"\b[a-z_][a-z0-9_]*\b(?!\s*\()")
 
 @dataclass(frozen=True)
 class Uses:
-    """What an expression asks of the scrape: names of series, and labels of theirs."""
+    """The metric names and label names that a PromQL expression refers to."""
 
     series: frozenset[str]
     labels: frozenset[str]
 
 
 def uses(expression):
-    """Read one expression."""
+    """Return the metric names and label names in a PromQL expression."""
     labels = set()
     for grouping in GROUPING.finditer(expression):
         labels.update(part.strip() for part in grouping[1].split(",") if part.strip())
@@ -38,18 +38,18 @@ def uses(expression):
 
 
 def alerts():
-    """The alerting rules as we ship them."""
+    """Return the rules of the shipped PrometheusRule."""
     rule = yaml.safe_load(RULES.read_text())
     return [each for group in rule["spec"]["groups"] for each in group["rules"]]
 
 
 def rule_file():
-    """The rules as Prometheus itself reads them."""
+    """Return the shipped rules as the text of a plain Prometheus rule file."""
     return yaml.safe_dump({"groups": yaml.safe_load(RULES.read_text())["spec"]["groups"]})
 
 
 def panels():
-    """Title and expression of what the dashboard shows."""
+    """Yield the panel title and the PromQL expression of each query in the dashboard."""
     for outer in DASHBOARD["panels"]:
         for panel in outer.get("panels", [outer]):  # A collapsed row contains its panels.
             for target in panel["targets"]:

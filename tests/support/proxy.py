@@ -1,4 +1,4 @@
-"""A TCP proxy on loopback that can cut or hang what goes through it, and speak TLS outwards."""
+"""A TCP proxy on loopback that can drop or stall connections, and can terminate TLS."""
 
 import asyncio
 import contextlib
@@ -12,17 +12,19 @@ PIECE = 64 * 1024
 
 
 class Way(enum.Enum):
-    """What becomes of connections."""
+    """How the proxy treats connections."""
 
     OPEN = enum.auto()
-    CUT = enum.auto()  # those that stand are reset, new ones are closed at once
-    HANGS = enum.auto()  # they stay, and not a byte goes on
+    # Existing connections are aborted, and new connections are closed at once.
+    CUT = enum.auto()
+    # Connections stay open, but their data is not forwarded.
+    HANGS = enum.auto()
 
 
 class Proxy:
-    """Passes connections on to `target`, as long as its way is open. Any thread may turn it.
+    """Forwards TCP connections to `target`. Any thread may call `turn` to simulate an outage.
 
-    With `certificate` and `key` whoever connects speaks TLS; the target does not.
+    If `tls` is an SSL context, clients connect with TLS. The connection to `target` is unencrypted.
     """
 
     def __init__(self, target, *, tls=None):
@@ -39,7 +41,7 @@ class Proxy:
         self._moved = asyncio.Event()
         self._open = set()
         self.holds = threading.Event()
-        """Set when something is held back."""
+        """An event that is set once the proxy has stalled some data."""
 
     def __enter__(self):
         self._thread.start()
@@ -52,11 +54,15 @@ class Proxy:
 
     @property
     def url(self):
-        """Where it listens."""
+        """The URL on which the proxy listens."""
         return f"{'https' if self.tls else 'http'}://127.0.0.1:{self.port}"
 
     def turn(self, way, *, only=b""):
-        """From now on do that with connections; HANGS alone of those that bring `only`."""
+        """Switch how the proxy treats existing and new connections.
+
+        With `Way.HANGS` and `only`, a connection stalls only when a chunk of its data contains the
+        bytes `only`.
+        """
 
         def change():
             self._way, self._only = way, only
@@ -85,7 +91,8 @@ class Proxy:
             self._moved.set()
             for writer in self._open:
                 writer.transport.abort()
-            while self._open:  # else the loop would end under them, and say so
+            # Wait for the connection handlers, because asyncio logs errors if the loop ends first.
+            while self._open:
                 await asyncio.sleep(0.01)
 
     async def _accept(self, reader, writer):
@@ -116,7 +123,8 @@ class Proxy:
             far_writer.transport.abort()
 
     async def _pump(self, reader, writer):
-        with contextlib.suppress(OSError):  # either end may go at any time
+        # The client or the target may close its connection at any time.
+        with contextlib.suppress(OSError):
             while piece := await reader.read(PIECE):
                 while self._way is Way.HANGS and self._only in piece:
                     self.holds.set()

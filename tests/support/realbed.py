@@ -1,7 +1,7 @@
-"""The bed on a real API server: the shipped operator over ApiClientTransport, and our own lldap.
+"""A test bed that runs the operator against a real API server and the sandbox's lldap.
 
-Watches are read by a thread each, as they block; all else is done in the test's thread. Use it
-as a context: `with RealApiServerBed(crds) as bed:` and then as a Bed.
+Each watch has its own thread, because reading a watch blocks. The reconciles run in the test's
+thread. Enter the bed with `with RealApiServerBed(plane) as bed:`, and then use it like a `Bed`.
 """
 
 import datetime
@@ -20,14 +20,15 @@ from tests.support.bed import ADMIN_PASSWORD, CALL_SECONDS, NAMESPACES, ROOT, Be
 from tests.support.envtest import end_namespace, wait_until
 from tests.support.permissions import roles
 
-QUIET_SECONDS = 0.3  # nothing came for so long: an event takes milliseconds
+# The operator counts as idle after this long without work. Watch events take only milliseconds.
+QUIET_SECONDS = 0.3
 DEADLINE_SECONDS = 30.0
 CRDS = ROOT / "deploy/crds"
 POLL_SECONDS = 0.01
 
 
 class ShiftedClock:
-    """The real time, moved on by a test. Any thread."""
+    """The real time plus an offset that a test can advance. Any thread may use this clock."""
 
     def __init__(self):
         self._shift = 0.0
@@ -46,7 +47,10 @@ class ShiftedClock:
 
 
 class RecordingTransport:
-    """The product's transport, with the log and the hooks of the sandbox's. Any thread."""
+    """Adds a request log and `before` and `after` hooks to the operator's real transport.
+
+    The log and the hooks work like those of the sandbox's transport. Any thread may send requests.
+    """
 
     def __init__(self, transport, user):
         self._transport = transport
@@ -86,7 +90,7 @@ class RecordingTransport:
 
 
 class _ReflectorThread:
-    """Steps one reflector until it is stopped."""
+    """A thread that runs one reflector until `stop` is called."""
 
     def __init__(self, reflector):
         self._reflector = reflector
@@ -110,10 +114,11 @@ class _ReflectorThread:
 
 
 class RealApiServerBed(Bed):
-    """A Bed whose API server is real; CRDs are installed already. One thread.
+    """A Bed on a real API server that already has the CRDs. Use it from one thread only.
 
-    `settle` and `run` wait for real events; `until` waits for something. Time moves by itself
-    and with `clock.advance`. The namespaces of the bed are made on entering and gone afterwards.
+    `settle`, `run` and `until` wait in real time for watch events. The clock follows the real time,
+    and `clock.advance` moves it further. The bed creates its namespaces when the `with` block
+    begins, and deletes them when the block ends.
     """
 
     def __init__(self, plane, *, installed=False, **settings):
@@ -128,7 +133,7 @@ class RealApiServerBed(Bed):
         self._settings = settings
         self._stack = ExitStack()
         self._threads = []
-        self.clock = ShiftedClock()  # has what a Bed needs of it
+        self.clock = ShiftedClock()
         self.random = random.Random(1)
         self.stretch = cheap_stretching
         self.lldap = Lldap(
@@ -171,7 +176,7 @@ class RealApiServerBed(Bed):
     # --- the operator ----------------------------------------------------------------------
 
     def start(self, **options):
-        """Start an operator; one that ran before stops as in a crash."""
+        """Stop any running operator without a graceful shutdown, and start a new operator."""
         self.stop()
         operator = super().start(**options)
         reflectors = [r for informer in operator.all_informers for r in informer.reflectors]
@@ -179,11 +184,11 @@ class RealApiServerBed(Bed):
         return operator
 
     def operators_transport(self):
-        """See Bed."""
+        """Return a new transport with the operator's credentials and its own log and hooks."""
         return self._transport(self._user)
 
     def stop(self):
-        """Stop the operator, if one runs."""
+        """Stop the threads that read the operator's watches."""
         for thread in self._threads:
             thread.stop()
         for thread in self._threads:
@@ -191,7 +196,7 @@ class RealApiServerBed(Bed):
         self._threads = []
 
     def step(self):
-        """One round over everything but the watches; whether anything was done."""
+        """Deliver pending events and run due reconciles. Return whether there was any work."""
         operator, busy = self.operator, False
         for informer in operator.all_informers:
             for registration in informer.registrations:
@@ -205,7 +210,7 @@ class RealApiServerBed(Bed):
         return busy
 
     def settle(self, rounds=60):
-        """Work until nothing has come for a while."""
+        """Run the operator until it has synced and has been idle for `QUIET_SECONDS`."""
         del rounds
         deadline = time.monotonic() + DEADLINE_SECONDS
         quiet_since = time.monotonic()
@@ -216,7 +221,10 @@ class RealApiServerBed(Bed):
             time.sleep(POLL_SECONDS)
 
     def until(self, condition, seconds=DEADLINE_SECONDS):
-        """Work until it is so, while time runs fast; AssertionError after `seconds`."""
+        """Run the operator until `condition()` is true. Fail after `seconds` of real time.
+
+        While the operator is idle, the clock is advanced so that its timers fire sooner.
+        """
         deadline = time.monotonic() + seconds
         while not condition():
             if not self.step():
@@ -225,20 +233,23 @@ class RealApiServerBed(Bed):
             time.sleep(POLL_SECONDS)
 
     def until_collected(self, condition):
-        """See Bed."""
+        """Wait for the garbage collector to make `condition()` true, without running reconciles."""
         wait_until(condition, "the garbage collector's work")
 
     def install_definitions(self):
-        """See Bed."""
+        """Install the operator's CRDs on the real API server."""
         if self.installed:
             self._plane.install_definitions()
         else:
             self._plane.install(CRDS)
 
-    # --- what people do --------------------------------------------------------------------
+    # --- Admin actions ---------------------------------------------------------------------
 
     def delete_namespace(self, name):
-        """See Bed; what is in it is deleted here, as the namespace controller does."""
+        """Delete a namespace, and the operator's objects and the Secrets in it.
+
+        The contents are deleted explicitly because the namespace controller is not running.
+        """
         super().delete_namespace(name)
         for kind in KINDS:
             self.admin.delete(self.path(kind.kind, name))

@@ -1,4 +1,4 @@
-"""Large tables of cases: `make test` takes a sample of each, and `.ci/run` takes all."""
+"""Samples large tables of test cases. `make test` runs a sample, and `.ci/run` runs all cases."""
 
 import os
 
@@ -6,5 +6,5 @@ ALL_CASES = bool(os.environ.get("ALL_CASES"))
 
 
 def sample(cases, *, every, first=0):
-    """Return every so many-th case, or all of them with ALL_CASES=1."""
+    """Return one case out of each `every` cases, or all cases if ALL_CASES is set."""
     return list(cases) if ALL_CASES else list(cases)[first % every :: every]

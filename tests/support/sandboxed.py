@@ -1,4 +1,4 @@
-"""The sandbox's API server on loopback with our CRDs, for programs that run as subprocesses."""
+"""Serves the sandbox's API server, with the operator's CRDs, to subprocesses over loopback."""
 
 import random
 from contextlib import contextmanager
@@ -24,10 +24,16 @@ def _plain(authenticator):
 
 
 class Sandbox(Kubectl):
-    """Its objects are in the namespace `team-a`; `tokens` says who calls, and may change."""
+    """A sandbox API server with kubectl-like helpers that default to the namespace `team-a`.
+
+    `tokens` maps bearer tokens to users. A test may change it while the server runs.
+    """
 
     def __init__(self, make=None):
-        """`make` may make an API server of a kind of its own."""
+        """Create the API server, its namespaces and the CRDs.
+
+        `make` is an optional factory that takes the authenticator and returns a custom API server.
+        """
         self.tokens = {}
         self.api = (make or _plain)(Authenticator(self.tokens, without_token=ADMIN))
         self.admin = RestClient(InProcessTransport(self.api, user="admin"), call_seconds=5.0)
@@ -37,12 +43,12 @@ class Sandbox(Kubectl):
             self.admin.post(DEFINITIONS, yaml.safe_load(file.read_text()))
 
     def let_in(self, token, name):
-        """From now on `token` is an account that may do everything."""
+        """Accept `token` from now on as the cluster administrator `name`."""
         self.tokens[token] = User(name, groups=(MASTERS, "system:authenticated"))
 
     @contextmanager
     def served(self):
-        """On a port of 127.0.0.1."""
+        """Serve the API on a port of 127.0.0.1, and yield the server once the CRDs are served."""
         with ApiServerHttp(self.api) as server:
             wait_until(self._serves, "the kinds are served")
             yield server
@@ -51,12 +57,13 @@ class Sandbox(Kubectl):
         try:
             for plural in PLURALS.values():
                 self.admin.get(f"/apis/{GROUP}/{VERSION}/{plural}")
-        except StatusError:  # of which the only one can be that a kind is not served yet
+        # The only expected error is that a new CRD is not served yet.
+        except StatusError:
             return False
         return True
 
     def reason(self, kind, name):
-        """The reason of Ready, of the generation that is there."""
+        """Return the reason of the Ready condition for the object's current generation."""
         return self.current(kind, name)[1]
 
     def wait(self, name, reason="Verified", kind="LldapUser", seconds=40.0):

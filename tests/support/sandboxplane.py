@@ -1,6 +1,6 @@
-"""The sandbox's API server as a process of its own, in the place of a real control plane.
+"""Runs the sandbox's API server in a subprocess, as a stand-in for a real control plane.
 
-`python -m tests.support.sandboxplane CONFIGURATION` serves until it is killed.
+`python -m tests.support.sandboxplane CONFIGURATION` serves requests until it is killed.
 """
 
 import json
@@ -43,22 +43,26 @@ ROLES["operator"] = [
     *ROLES["tenant"],
     {"apiGroups": [GROUP], "resources": [k.plural for k in KINDS], "verbs": [OPERATE_VERB]},
 ]
-"""What the users may do, as a Role has it."""
+"""The RBAC rules of each test user."""
 
 
 class SandboxPlane(ControlPlane):
-    """See ControlPlane. It takes no RBAC objects: `rules` are the rights that users have, by name.
+    """A ControlPlane that runs the sandbox's API server instead of etcd and kube-apiserver.
 
-    There is no TLS, namespaces end by themselves, and who has no token is an administrator.
+    Permissions come from the `rules` argument, not from RBAC objects. The server has no TLS,
+    finishes namespace deletions itself, and treats a request without a token as an administrator's.
     """
 
     def __init__(self, rules=None):
-        """`rules`: as a Role has them, by the attribute that names the user."""
+        """Set the users' permissions.
+
+        `rules` maps the name of a user attribute, such as "tenant", to a list of RBAC rules.
+        """
         super().__init__(Path())
         self._rules = {getattr(self, who).name: each for who, each in (rules or {}).items()}
 
     def configuration(self, user):
-        """See ControlPlane."""
+        """Return a `kubernetes` client configuration for `user`, without a CA certificate."""
         configuration = super().configuration(user)
         configuration.ssl_ca_cert = None
         return configuration
@@ -88,12 +92,13 @@ class SandboxPlane(ControlPlane):
         try:
             with self.session(self.admin) as session:
                 return session.get(f"{self.url}/readyz", timeout=self._start_seconds).ok
-        except OSError:  # nobody listens yet
+        # The server is not listening yet.
+        except OSError:
             return False
 
 
 def serve(configuration):
-    """Serve for good."""
+    """Run the API server until the process is killed."""
     users = {
         user["token"]: SandboxUser(
             user["name"], f"uid-of-{user['name']}", (*user["groups"], AUTHENTICATED)

@@ -1,6 +1,6 @@
-"""Skips are counted and printed; LLDAP_OPERATOR_NO_SKIP=1 makes all but the listed ones fail.
+"""A pytest plugin that prints how many tests were skipped for each reason.
 
-A skip is known by its reason, which says what the test needs.
+With LLDAP_OPERATOR_NO_SKIP=1, a skipped test fails unless its reason is listed in `ALLOWED`.
 """
 
 import os
@@ -20,7 +20,7 @@ ALLOWED = {
     "needs real lldap servers (LLDAP_SERVERS)": "the project neither brings nor builds them",
     "needs .git with the commits of the releases": "a shallow clone or an archive lacks it",
 }
-"""What may be skipped everywhere, and why a machine may lack it. Nothing else may."""
+"""The skip reasons that are always allowed, each with why a machine may lack the requirement."""
 
 
 def _reason(report):

@@ -1,4 +1,4 @@
-"""What differs between Linux and macOS."""
+"""Helpers that list sockets and processes on both Linux and macOS."""
 
 import contextlib
 import os
@@ -13,10 +13,14 @@ needs_linux = pytest.mark.skipif(sys.platform != "linux", reason="needs Linux")
 
 
 def open_sockets():
-    """The descriptor and inode of each socket. Only Linux gives every socket its own inode."""
+    """Return the file descriptor and inode of each socket that this process has open.
+
+    The descriptor is included because macOS does not give every socket its own inode.
+    """
     found = set()
     for descriptor in [int(each.name) for each in Path("/dev/fd").iterdir()]:
-        with contextlib.suppress(OSError):  # It was closed meanwhile.
+        # The descriptor may have been closed since /dev/fd was listed.
+        with contextlib.suppress(OSError):
             status = os.fstat(descriptor)
             if stat.S_ISSOCK(status.st_mode):
                 found.add((descriptor, status.st_ino))
@@ -24,12 +28,13 @@ def open_sockets():
 
 
 def running_commands():
-    """The command line of each process by its id, without zombies."""
+    """Return the command line of each process by its PID, leaving out zombies."""
     if sys.platform != "linux":
         listed = subprocess.check_output(["ps", "-Aww", "-opid,state,args"], errors="replace")
         rows = (line.split() for line in listed.splitlines()[1:])
         return {int(pid): " ".join(words) for pid, state, *words in rows if state[0] != "Z"}
-    found = {}  # A small Linux container has no ps.
+    # Read /proc on Linux, because a small container may not have ps.
+    found = {}
     for file in Path("/proc").glob("[0-9]*/cmdline"):
         with contextlib.suppress(OSError):
             if command := file.read_text(errors="replace"):

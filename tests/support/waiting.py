@@ -1,4 +1,4 @@
-"""What happens while a pass waits for its locks."""
+"""Simulates a change in lldap that happens while a reconcile waits for its locks."""
 
 from contextlib import contextmanager
 
@@ -6,7 +6,10 @@ from controller.reconcilers.common.locks import Key, KeyedLocks
 
 
 class Waits:
-    """Lets something happen in lldap, and in the mirror, while a pass waits for its locks."""
+    """Runs `action` and refreshes the lldap cache just before the operator first takes locks.
+
+    `locks` records the keys of each call to `KeyedLocks.hold`.
+    """
 
     def __init__(self, bed, action):
         self.bed, self.action, self.locks = bed, action, list[tuple[Key, ...]]()

@@ -1,4 +1,4 @@
-"""Stores and handlers without informers: what a change in the store puts into the queues."""
+"""Runs the watch event handlers without informers, to test which objects an event enqueues."""
 
 import copy
 
@@ -17,13 +17,18 @@ INSTANCE = "default"
 
 
 class Watched:
-    """The objects as informers have them. Each change is told at once, as they tell it."""
+    """Fake informer caches and work queues around the operator's real event handlers.
+
+    Each change to an object updates the cache and calls the event handler synchronously.
+    """
 
     def __init__(self):
         self.enqueued = {}
-        self.quietly = set()  # who was told so that it need not overtake anybody
+        # The keys that were enqueued with `overtake=False`.
+        self.quietly = set()
         self.gone = []
-        self.own_writes = set()  # versions
+        # The resourceVersions that count as the operator's own writes.
+        self.own_writes = set()
         self._stores = {kind.kind: Indexer(indexes(kind, INSTANCE)) for kind in KINDS}
         self._secrets = Indexer()
         listers = {name: Lister(store) for name, store in self._stores.items()}
@@ -48,32 +53,35 @@ class Watched:
             action()
 
     def add(self, kind, key, priority, *, overtake=True):
-        """See Queues."""
+        """Record an enqueued key with its highest priority so far, in place of `Queues.add`."""
         if not overtake:
             self.quietly.add(key)
         short = kind.removeprefix("Lldap")
         self.enqueued[short, key] = max(priority, self.enqueued.get((short, key), -1000))
 
     def set_expiry_timer(self, resource, *, overdue):
-        """See Queues."""
+        """Do nothing, because these fake queues have no timers."""
 
     def told(self):
-        """Who was enqueued since the last call, and at which priority."""
+        """Return the priority of each (kind, key) that was enqueued, and clear that record."""
         told, self.enqueued = self.enqueued, {}
         return told
 
     def woken(self):
-        """The same as `Kind namespace/name`."""
+        """Return the enqueued objects as "Kind namespace/name" strings, and clear that record."""
         return {f"{kind} {key}" for kind, key in self.told()}
 
     def version(self):
         self._versions += 1
         return str(self._versions)
 
-    # --- what happens to objects ---------------------------------------------------------------
+    # --- Watch events --------------------------------------------------------------------------
 
     def put(self, kind, obj, *, initial=False, echo=False):
-        """Added, or modified if it is there; `echo`: by ourselves."""
+        """Add or update the object in the cache, and call its event handler.
+
+        `echo=True` marks the event as the result of the operator's own write.
+        """
         obj["metadata"]["resourceVersion"] = self.version()
         if echo:
             self.own_writes.add(obj["metadata"]["resourceVersion"])
@@ -89,7 +97,10 @@ class Watched:
         return obj
 
     def change(self, kind, obj, *, echo=False, **parts):
-        """A copy with other `spec`, `status` or `metadata` (merged; None takes away)."""
+        """Store and return a copy of `obj` with changed fields of `spec`, `status` or `metadata`.
+
+        A value of None removes the field. A change to `spec` increments the generation.
+        """
         changed = copy.deepcopy(obj)
         for part, values in parts.items():
             target = changed.setdefault(part, {})
@@ -126,7 +137,7 @@ class Watched:
         self._secrets.delete(f"{namespace}/{name}")
         self._secret_handler.on_delete(stored, False)
 
-    # --- objects -------------------------------------------------------------------------------
+    # --- Object builders -----------------------------------------------------------------------
 
     def user(self, name, namespace="a", **spec):
         whole = {"username": name, "email": f"{name}@example.org", **spec}
@@ -149,7 +160,7 @@ class Watched:
 
 
 def new(kind, name, namespace, spec):
-    """An object as the API server gives it after its creation."""
+    """Return an object with the metadata that the API server sets at creation."""
     return {
         "kind": kind.kind,
         "metadata": {
@@ -164,5 +175,5 @@ def new(kind, name, namespace, spec):
 
 
 def ready(value="True", generation=1):
-    """The conditions of an object that is ready, or not."""
+    """Return a `status.conditions` list with a single Ready condition whose status is `value`."""
     return [{"type": "Ready", "status": value, "observedGeneration": generation}]

@@ -9,25 +9,28 @@ _OLDER_FIELDS = dict.fromkeys(("email", "displayName", "firstName", "lastName", 
 
 
 def create_user(user_id, **attributes):
-    """Submit "Create a user". The form sends only the fields that were filled in."""
+    """Return the request of the "Create a user" form, which omits empty attributes."""
     user = {"id": user_id, **_OLDER_FIELDS, "attributes": _filled(attributes)}
     return "mutation($user: CreateUserInput!) {createUser(user: $user) {id}}", {"user": user}
 
 
 def create_group(name, **attributes):
-    """Submit "Create a group"."""
+    """Return the request of the "Create a group" form."""
     query = "mutation($group: CreateGroupInput!) {createGroupWithDetails(request: $group) {id}}"
     return query, {"group": {"displayName": name, "attributes": _filled(attributes)}}
 
 
 def save_user(user_id, **changed):
-    """Save a user's page with the fields that differ from when the page was loaded."""
+    """Return the request that a user's page sends to save the `changed` attributes."""
     user = {"id": user_id, **_OLDER_FIELDS, **_changes(changed)}
     return "mutation($user: UpdateUserInput!) {updateUser(user: $user) {ok}}", {"user": user}
 
 
 def save_group(group_id, **changed):
-    """Save a group's page. A renaming is a change of the attribute `display_name`."""
+    """Return the request that a group's page sends to save the `changed` attributes.
+
+    To rename the group, change the attribute `display_name`.
+    """
     group = {"id": group_id, "displayName": None, **_changes(changed)}
     return "mutation($group: UpdateGroupInput!) {updateGroup(group: $group) {ok}}", {"group": group}
 
