@@ -277,8 +277,8 @@ class AttributeSchemaReconciler:
         """Return whether this object owns the attribute in lldap.
 
         Either this process created the attribute for the object, or `status.server` shows that the
-        object was Ready with this lldap. A status can be forged, so the object must also take
-        precedence over all other objects that declare the attribute.
+        object has matched the attribute in this lldap before. A status can be forged, so the object
+        must also take precedence over all other objects that declare the attribute.
         """
         made = MadeAttribute(self.directory.mirror.server_uuid)
         was_made = self.pending.get(resource) == made
@@ -321,7 +321,7 @@ class AttributeSchemaReconciler:
         self._remove(resource, spec.target, spec.attribute_name)
 
     def _leave_to_recycle_bin(self, resource: Resource, spec: AttributeSchemaSpec) -> bool:
-        """Leave the attribute's deletion to the recycle bin if needed, and return whether it was.
+        """Postpone the attribute's deletion if the recycle bin needs it, and return True if so.
 
         An account or group in the recycle bin must keep its values until its deletion delay is
         over. The attribute's name is recorded on each such entry that has a value. When the last of
@@ -355,7 +355,8 @@ class AttributeSchemaReconciler:
         """Delete the attribute `name`, which was kept for `entry` during its deletion delay.
 
         `entry` is an account or group in the recycle bin. The attribute stays if an object declares
-        it again, or if any entry with a value is in use or still within its deletion delay.
+        it again. It also stays while an account or group with a value is outside the recycle bin,
+        or is still within its deletion delay.
         """
         target, state = (
             Target.USER if isinstance(entry, User) else Target.GROUP,

@@ -48,7 +48,7 @@ class Update:
 class Change:
     """One planned change, with the description that a dry run shows.
 
-    An empty description marks a change to the operator's own bookkeeping, which is not shown.
+    A change with an empty description is not shown, such as the operator's own bookkeeping.
     """
 
     description: str
@@ -83,7 +83,10 @@ class Join(Change):
 
 @dataclass(frozen=True, slots=True)
 class Leave(Change):
-    """Remove an account from a group."""
+    """Remove an account from a group, or finish the clean-up for a group that it has already left.
+
+    The clean-up erases the recorded grants, and ends sessions that have the group's privileges.
+    """
 
     user_id: str
     decision: Decision
@@ -118,7 +121,7 @@ class DeleteMembership(Change):
 
 
 def report_of(error: ReasonedError) -> Change:
-    """Return a dry-run line for an error that would be reported without blocking other changes."""
+    """Return a dry-run line for an error that the reconcile would report besides its changes."""
     return Change(f"report {error.reason}: {error.message}")
 
 

@@ -78,8 +78,8 @@ class LiveDirectory:
     def reread(self, entry: Entry, *, report: bool = False) -> Entry | None:
         """Read the account or group from lldap again by its id, or return None if it is gone.
 
-        Set `report` unless the caller is reconciling the object that owns the entry. The next poll
-        then reports any change that this read finds, so that the owning object is enqueued.
+        With `report`, the next poll reports any change that this read finds, so that the entry's
+        owner is enqueued. Set `report` if the caller does not handle such a change itself.
         """
         if isinstance(entry, User):
             return self.read_user(entry.id, report=report)

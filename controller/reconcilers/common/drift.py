@@ -50,7 +50,7 @@ def was_as_declared(resource: Resource) -> bool:
     """Return whether the stored status shows that lldap has matched the object's current spec.
 
     The reason Drifted counts, because it is set only after such a match. An object that was Ready
-    before it was paused also counts, because a pause keeps the status of the Ready condition.
+    before it was paused also counts, because pausing leaves Ready=True in place.
     """
     ready = ready_of(resource.recorded)
     if ready.get("observedGeneration") != resource.generation:
@@ -115,7 +115,7 @@ class UndoneChanges:
     _lock: threading.Lock = field(default_factory=threading.Lock)
 
     def add(self, resource: Resource, what: UndoneType, name: str = "") -> None:
-        """Record a change in lldap that the operator has just undone.
+        """Record a change in lldap that has been undone, normally by the operator.
 
         A Warning event is emitted for a removed member, a changed address, a disabled account that
         was reopened, and an owner attribute that keeps being overwritten.

@@ -175,7 +175,11 @@ class AttributeResolver:
     def _needs_no_write(
         self, target: Target, resource: Resource, schema: AttributeSchema, texts: tuple[str, ...]
     ) -> bool:
-        """Return whether lldap has the value already, or profilePolicy leaves it to the person."""
+        """Return whether the attribute needs no write to the existing account or group.
+
+        That is the case if lldap already has the value. It is also the case for a user-editable
+        attribute with profilePolicy InitialOnly, because the person then edits the value in lldap.
+        """
         entry = self._entry(target, resource)
         if entry is None:
             return False

@@ -39,9 +39,9 @@ def conclude(
 def _retry_seconds(ctx: EntryContext[Any]) -> float:
     """Return the delay before the next attempt to make lldap match the spec.
 
-    The delay is the time since the Ready condition last changed, within fixed limits. It therefore
-    grows with each attempt, and a difference that never goes away does not flood lldap with
-    requests.
+    While the Ready condition has the reason Progressing, the delay is the time since its
+    lastTransitionTime, within fixed limits. The delay therefore grows with each attempt, so that a
+    difference that never goes away does not flood lldap with requests.
     """
     ready = ready_of(ctx.resource.recorded)
     if ready.get("reason") != Reason.PROGRESSING:

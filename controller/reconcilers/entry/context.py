@@ -23,7 +23,7 @@ from lldap import Group, Target, User
 from lldap.names import BUILT_IN_ATTRIBUTES
 
 RECONCILE_SECONDS = 30.0
-"""The longest time that a reconcile is assumed to need from creating an account to its password."""
+"""The longest time that the operator is assumed to need to set a new account's first password."""
 PASSWORD = "passwordSecretRef"  # noqa: S105
 """The item in `status.managed` which says that the LldapUser manages the account's password."""
 
@@ -52,11 +52,17 @@ class EntryContext(Generic[S]):
     drift: Drift
     cache_view: CacheView
     live: Entry | None = None
-    """The account or group as it was last read, or None if none was found in lldap."""
+    """The account or group as it was last read from lldap, or None if none has been found.
+
+    In a dry run, this may be the account or group that would be created.
+    """
     before: frozenset[str] | None = None
-    """The names in `status.managed` before this reconcile, or None if there was no such list."""
+    """The fields and attributes that the object set earlier, as listed in `status.managed`.
+
+    It is None if the status has no such list for this account or group, as after its creation.
+    """
     created: bool = False
-    """Whether this reconcile created the account or group in lldap."""
+    """Whether this reconcile created the account or group, or would create it in a dry run."""
     is_edited: bool = False
     """Whether this is the first reconcile to act on this generation. It is set only for users."""
     plans: AccessPlans = field(default_factory=AccessPlans)
@@ -152,8 +158,8 @@ class EntryContext(Generic[S]):
                 fields[python] = spec_value
         others = managed.difference(self.fields)
         attributes = frozenset(name.removeprefix(_ATTRIBUTE) for name in others)
-        # Never remove a built-in attribute or one of the operator's own. No spec can set them, so
-        # `status.managed` lists them only if the status was tampered with.
+        # Never remove an attribute in `built_in`, such as the owner attribute. `spec.attributes`
+        # cannot set them, but an edited `status.managed` could list them.
         return Update(fields, *self.desired.changes(live.attributes, attributes - self.built_in))
 
     def dropped(self, managed: frozenset[str]) -> Update:

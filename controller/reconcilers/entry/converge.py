@@ -54,7 +54,7 @@ Context = EntryContext[Any]
 class Step(Generic[P_contra]):
     """One part of a reconcile, such as setting the fields or the password.
 
-    By default a step is skipped if an earlier step has failed, unless that step is `independent`.
+    By default, the failure of a step skips all later steps. The two flags below change that.
     """
 
     plan: Callable[[P_contra], Sequence[Change]]
@@ -112,7 +112,7 @@ class EntryReconciler:
 
         Return an Outcome if a step has to wait, otherwise None. The caller then compares `ctx.live`
         with the spec to set the Ready condition. If the lldap cache shows nothing to do, this
-        method sends no request to lldap and takes no lock.
+        method normally sends no request to lldap and takes no lock (see `_is_settled`).
         """
         ctx.live = self._look_up(ctx.resource)
         if self._is_settled(ctx, kind):
@@ -134,8 +134,9 @@ class EntryReconciler:
     def changes(self, ctx: P, kind: EntryKind[P]) -> list[Change]:
         """Return the changes that `converge` would make, for a dry run.
 
-        The first dry run of a spec reads from lldap what `converge` would read. Later dry runs use
-        the lldap cache, so that a resync does not cost a request for each object in dry-run.
+        If there may be something to change, the first dry run of a spec reads the account or group
+        from lldap. Later dry runs take it from the lldap cache, so that a resync does not cost a
+        request for each object in dry-run.
         """
         ctx.live = self._look_up(ctx.resource)
         if not self._is_settled(ctx, kind):
@@ -224,7 +225,11 @@ class EntryReconciler:
         ctx.live = self._look_up(ctx.resource)
 
     def _is_settled(self, ctx: P, kind: EntryKind[P]) -> bool:
-        """Return whether the lldap cache shows that this reconcile has nothing to change."""
+        """Return whether the lldap cache shows nothing to change, and no fresh read is needed.
+
+        A fresh read is needed if the reconcile-at annotation has a new value, or if a missing
+        attribute may have been added to lldap's schema.
+        """
         if ctx.live is None:
             ctx.desired.raise_if_invalid()
         if ctx.live is None or not self.ownership.is_named_as_owner(ctx.resource, ctx.live):
@@ -339,7 +344,7 @@ class EntryReconciler:
     # --- the status ------------------------------------------------------------------------
 
     def _load_record(self, ctx: Context) -> None:
-        """Load `status.managed` into `ctx.before`, and bind the cache view to the entry.
+        """Load `status.managed` into `ctx.before`, and give `ctx.cache_view` the object and entry.
 
         If the status describes another entry or another lldap server, first discard its list of
         managed fields and its password state.

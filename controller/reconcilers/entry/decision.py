@@ -42,7 +42,10 @@ class DeletionFacts:
     It is None for any other account or group.
     """
     protecting_groups: tuple[str, ...] = ()
-    """The account's built-in groups that keep the object's namespace from changing the account."""
+    """The built-in groups, such as lldap_admin, that protect the account from this object.
+
+    The account is a member of these groups, and the object's namespace may not grant them.
+    """
     suspended_groups: tuple[Resource, ...] = ()
     """The LldapGroups of `protecting_groups` if all are paused or in dry-run, otherwise empty."""
     successor: Resource | None = None
@@ -52,7 +55,11 @@ class DeletionFacts:
     invitation: Invitation | None = None
     """The object that the successor annotation names, or None without that annotation."""
     retains: bool = False
-    """Whether the effective deletion policy is Retain, either from the spec or by default."""
+    """Whether the account or group must stay in lldap.
+
+    This is true if the effective deletion policy is Retain, or if the object only gives up its
+    ownership, as during an uninstall.
+    """
     says_retain: bool = False
     """Whether the spec explicitly sets deletionPolicy to Retain."""
     has_recycle_bin: bool = False

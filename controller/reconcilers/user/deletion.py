@@ -257,7 +257,11 @@ class UserDeletion:
         self._repair_password(ctx.resource, ctx.user, "disabling it")
 
     def _repair_password(self, resource: Resource, user: User, cause: str) -> None:
-        """Set the password from the Secret again, or send a Warning event if that fails."""
+        """Set the password from the Secret again, if passwordPolicy is Manage or Generate.
+
+        With another policy, or if the attempt raises a ReasonedError, send a Warning event that
+        explains how to get a new password.
+        """
         if policy_of(resource) in ENFORCING:
             # A problem such as a missing Secret must not block the deletion.
             with suppress(ReasonedError):
@@ -305,7 +309,10 @@ class UserDeletion:
     def _disabling_context(
         self, view: CacheView, resource: Resource, user: User
     ) -> UserContext | None:
-        """Return a reconcile context if the account must be and may be locked out, else None."""
+        """Return a reconcile context for locking out a disabled or expired account, else None.
+
+        The result is also None if the LldapUser may not change the account or has an invalid spec.
+        """
         is_due = view.disabled_reason(resource, user)
         return self._begin_if_permitted(view, resource, user) if is_due else None
 

@@ -197,9 +197,9 @@ class UserReconciler:
             changes.append(report_of(refusal))
         changes, password_fails = self.logins.complete_preview(ctx, changes)
         if password_fails and not ctx.created and awaits_new_password(resource, ctx.user):
-            # The account may join no group until its password is replaced, and that would fail. So
-            # drop the planned joins, and list the groups that the account would lose because it
-            # would have kept them only through includeGroups and one of those joins.
+            # The adopted account may join no group until its password is replaced. Replacing the
+            # password would fail, so drop the planned joins. The account would then also lose any
+            # group that depends on one of those joins through includeGroups, so list those groups.
             ctx.cache_view = replace(ctx.cache_view, password_fails=True)
             said = describe_changes(changes)
             lost = [each for each in self._plan_revocations(ctx) if each.description not in said]
@@ -262,8 +262,8 @@ class UserReconciler:
     def _plan_logout(self, ctx: UserContext) -> list[Leave]:
         """Plan to end the sessions that may still have the privileges of a former built-in group.
 
-        This applies to the password policies Manage and Generate. The step runs after the password
-        step has succeeded, so lldap has the password from the Secret by then.
+        The logout needs the account's password. It is therefore planned only for the password
+        policies Manage and Generate, and is skipped if the password step has failed.
         """
         policies = {PasswordPolicy.MANAGE, PasswordPolicy.GENERATE}
         if ctx.disabled or ctx.spec.password_policy not in policies:
@@ -298,7 +298,10 @@ class UserReconciler:
         self.memberships.update(ctx.resource, changes)
 
     def _compare(self, ctx: UserContext) -> UserDifferences | None:
-        """Compare the account with the spec, or return None if the LldapUser owns no account.
+        """Compare the account with the spec.
+
+        Return None if the LldapUser owns no account, or if the reconcile failed before it had
+        confirmed its account.
 
         This also copies the account's lock-out and its record of grants to the status.
         """

@@ -101,7 +101,7 @@ def _describe_missing(ctx: UserContext, missing: Collection[str]) -> str:
 def set_groups_ready(ctx: UserContext, differences: UserDifferences | None) -> None:
     """Set the GroupsReady condition, or remove it if spec.groups is empty.
 
-    `differences` is None if the LldapUser owns no account.
+    `differences` is None if there was no account to compare, for example after a failed creation.
     """
     resource = ctx.resource
     named = named_groups(resource)

@@ -72,7 +72,7 @@ class DeletionNotes:
         if not uuid or (user and not view.ownership.is_namesake(resource, user)):
             return
         # The `recreate` command reads the deleted account's uuid from the status. After a
-        # downgrade, release 0.5.0 needs both fields, or it would create the account again.
+        # downgrade, release 0.5.0 needs `uuid` and `server`, or it would create the account again.
         resource.status.update(uuid=uuid, server=mirror.server_uuid)
         if noted_uuid(view.settings, mirror, resource) != uuid:
             person = view.settings.instance, ctx.lldap_name, ctx.spec.email
