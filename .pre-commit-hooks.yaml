@@ -4,6 +4,7 @@
   language: python
   entry: lldap-operator validate
   args: [.]
-  # Objects refer to each other, so all files are checked, also when a commit only deletes one.
+  # Check all files on every commit. Objects refer to each other, so even a commit that only deletes
+  # a file can break another.
   pass_filenames: false
   always_run: true

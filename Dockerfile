@@ -1,12 +1,12 @@
 # syntax=docker/dockerfile:1
-# linux/amd64 and linux/arm64; how to build, and what is in it: docs/run/image.md
+# Builds the operator's image for linux/amd64 and linux/arm64. See docs/run/image.md.
 
-# The index of Python 3.13 on Debian trixie, both architectures.
+# The digest names the multi-architecture index of Python 3.13 on Debian trixie.
 ARG PYTHON=python:3.13-slim@sha256:7c61056e61ac89e852de05f3dc6fa51a6dd2181797bceed46aa725dd7cb2cd3b
 
 FROM ${PYTHON} AS build
 WORKDIR /src
-# Wheels by hash, and nothing that is built here but the operator itself.
+# Install dependencies only as wheels with pinned hashes. Only the operator is built from source.
 ENV PIP_DISABLE_PIP_VERSION_CHECK=1 PIP_NO_CACHE_DIR=1 PIP_ONLY_BINARY=:all: PIP_ROOT_USER_ACTION=ignore
 COPY requirements/run.lock requirements/dev.lock requirements/
 RUN python -m venv --without-pip /opt/lldap-operator \
@@ -19,12 +19,13 @@ COPY workqueue workqueue
 COPY informers informers
 COPY lldap lldap
 COPY controller controller
-# The sandbox is not copied, so its command would lead nowhere.
+# Install the operator. Remove the sandbox's command, because the image has no sandbox package.
 RUN /src/tools/bin/python -m pip wheel --no-deps --no-build-isolation --wheel-dir /src/wheel . \
     && python -m pip --python /opt/lldap-operator/bin/python install --no-deps --no-index /src/wheel/*.whl \
     && rm /opt/lldap-operator/bin/lldap-operator-sandbox
-# These serve only the asynchronous client of the kubernetes package and sgqlc's generator of code.
-# The Pod cannot write bytecode, so it is made here, but not for classes that are never imported.
+# Remove the packages that only the asynchronous kubernetes client and sgqlc's code generator need.
+# Then compile the bytecode, because the Pod cannot write it. Skip the modules of the kubernetes
+# package that the operator never imports.
 RUN python -m pip --python /opt/lldap-operator/bin/python uninstall --yes \
         aiohappyeyeballs aiohttp aiohttp-retry aiosignal attrs frozenlist graphql-core multidict propcache yarl \
     && python -m compileall -q -x 'kubernetes/(aio|client/(api|models)/[a-z])' /opt/lldap-operator/lib
@@ -33,12 +34,13 @@ FROM ${PYTHON}
 LABEL org.opencontainers.image.title="lldap-operator" \
       org.opencontainers.image.description="Runs the users, groups, memberships and attributes of lldap from Kubernetes objects" \
       org.opencontainers.image.licenses="Apache-2.0"
-# Large pages for large buffers: half the CPU time of a password is page faults of Argon2's 50 MiB.
-# Such buffers go back to the system once they are freed, also after the first of them.
+# hugetlb=1 uses huge pages for large buffers. Without it, page faults in Argon2's 50 MiB buffer
+# take half the CPU time of a password operation. The fixed mmap_threshold makes glibc return such
+# buffers to the system. By default, glibc raises the threshold after it frees the first one.
 ENV PATH=/opt/lldap-operator/bin:$PATH PYTHONDONTWRITEBYTECODE=1 PYTHONUNBUFFERED=1 \
     GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.mmap_threshold=131072
 COPY --from=build /opt/lldap-operator /opt/lldap-operator
-# The base brings a pip, and another one to install that from.
+# Remove the base image's pip, and ensurepip, which contains a second copy of pip.
 RUN pip="$(/usr/local/bin/python -c 'import pip; print(*pip.__path__)')" \
     && rm -r "${pip:?}" "${pip:?}"-* \
     && rm -rf /usr/local/lib/python3*/ensurepip /usr/local/bin/pip*

@@ -1,4 +1,4 @@
-# Two commands need nothing but Python 3.11+, make and a package registry: make demo, make test.
+# `make demo` and `make test` need only Python 3.11 or later, make and access to a package registry.
 PYTHON ?= python3
 VENV := .venv
 BIN := $(VENV)/bin
@@ -7,18 +7,19 @@ READY_TO_RUN := $(VENV)/.ready-to-run
 BENCH := build/bench-venv
 UV := build/uv/bin/uv
 LOCKS := requirements/run.lock requirements/sandbox.lock
-# The locks are complete: pip resolves nothing, whichever pip it is and whatever came out since.
+# The lock files list every dependency, so --no-deps installs the same versions with any pip.
 INSTALL := -m pip install --quiet --disable-pip-version-check --no-compile --no-deps
 
-# The tests start hundreds of Python processes, and each would compile all that it imports.
+# Allow bytecode caching. The tests start hundreds of Python processes, and each would otherwise
+# compile all the modules that it imports.
 unexport PYTHONDONTWRITEBYTECODE
 
-# No target of a plain name makes a file of it.
+# Every target whose name has only lower-case letters and dashes is phony.
 .PHONY: $(shell sed -n 's/^\([a-z-]*\):.*/\1/p' $(MAKEFILE_LIST))
 
 ##@ Every day
 
-help: ## what can be made here
+help: ## list these targets
 	@awk -F ':.*## ' 'sub(/^##@ /, "") {print gap $$0; gap = "\n"} /^[a-z-]+:.*## / {printf "  %-15s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 $(READY_TO_RUN): $(LOCKS)
@@ -34,24 +35,24 @@ $(STAMP): $(READY_TO_RUN) requirements/dev.lock setup.cfg pyproject.toml
 	@$(BIN)/python $(INSTALL) --no-build-isolation --editable .
 	@touch $@
 
-demo: $(READY_TO_RUN) ## an API server, an lldap and the operator: a manifest becomes a person who can log in
+demo: $(READY_TO_RUN) ## run the operator with a simulated API server and lldap, and create a user who can log in
 	@$(BIN)/python -m sandbox.cli demo
 
-# The slow tests mostly wait for servers and commands, so two cores have room for four of them.
+# The slow tests mostly wait for servers and commands, so four workers fit on two cores.
 JOBS = 4
 PYTEST = $(BIN)/python -m pytest -n $(JOBS) --dist loadfile --no-loadscope-reorder
 
-test: check ## everything: lint, types, import rules, all tests; ALL_CASES=1 (with KUBEBUILDER_ASSETS also on a real API server)
+test: check ## run `make check` and all tests; ALL_CASES=1 runs every case instead of a sample (set KUBEBUILDER_ASSETS to also use a real API server)
 	$(PYTEST)
 
 quick: JOBS = 2
-quick: $(STAMP) ## the tests without the slow ones
+quick: $(STAMP) ## run the tests, except the slow ones
 	$(PYTEST) --stage quick
 
-stage: $(STAMP) ## the tests of one stage of CI; STAGE=servers, manual or random
+stage: $(STAMP) ## run the tests of one CI stage; STAGE=servers, manual or random
 	$(PYTEST) --stage=$(STAGE)
 
-check: lint types imports ## lint, types, import rules
+check: lint types imports ## check lint, types and import rules
 
 lint: $(STAMP)
 	$(BIN)/ruff check .
@@ -63,73 +64,74 @@ types: $(STAMP)
 imports: $(STAMP)
 	$(BIN)/lint-imports setup.cfg
 
-clean: ## remove what was built here
+clean: ## remove the virtual environment, build output and caches
 	rm -rf $(VENV) build dist *.egg-info .pytest_cache .mypy_cache .ruff_cache .hypothesis .demo
 
 ##@ Programs that some tests need
 
-envtest: ## etcd, kube-apiserver and kube-controller-manager, into the user's cache (needs Go; minutes); ONLY=
+envtest: ## build etcd, kube-apiserver and kube-controller-manager into the user's cache; ONLY=PROGRAM (needs Go, takes minutes)
 	@$(PYTHON) -m hack.tools envtest $(ONLY:%=--only %)
 
-tools: ## helm (by micromamba, conda or Go), promtool and libfaketime (by apt), into the user's cache
+tools: ## install helm (with micromamba, conda or Go), promtool and libfaketime (with apt) into the user's cache
 	@$(PYTHON) -m hack.tools.helm; helm=$$?; $(PYTHON) -m hack.tools debian && exit $$helm
 
-lldap-server: ## the pinned release of lldap for Linux on amd64, from its makers, into LLDAP_SERVERS
+lldap-server: ## download the pinned lldap release for Linux on amd64 into LLDAP_SERVERS
 	@$(PYTHON) -m hack.tools.lldapserver
 
-databases: ## Debian's PostgreSQL and MariaDB, for tests/e2e/reallldap with LLDAP_DATABASES (needs root)
+databases: ## install Debian's PostgreSQL and MariaDB, which tests/e2e/reallldap uses if LLDAP_DATABASES names them (needs root)
 	@test -x /usr/sbin/mariadbd && ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1 || { apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends postgresql mariadb-server-core; }
 
 ##@ Tests with other software
 
-real-lldap: $(STAMP) ## the main cases on a real lldap, beside the embedded one; URL= (one to play with)
+real-lldap: $(STAMP) ## run the main test cases on both a real and the simulated lldap; URL= is an lldap that the tests may change
 	$(BIN)/python -m tests.e2e.reallldap $(URL)
 
-linux-test: $(STAMP) ## the Linux guide with Debian's SSSD, nslcd and sshd, in namespaces (needs root, debootstrap, kubectl, LLDAP_SERVERS)
+linux-test: $(STAMP) ## test the Linux guide with Debian's SSSD, nslcd and sshd, in Linux namespaces (needs root, debootstrap, kubectl, LLDAP_SERVERS)
 	$(BIN)/python -m tests.e2e.linux logins
 
-applications-test: $(STAMP) ## the recipes with Gitea, Postfix and Dovecot (needs what linux-test needs, and micromamba)
+applications-test: $(STAMP) ## test the recipes for Gitea, Postfix and Dovecot (needs the same as linux-test, and micromamba)
 	$(BIN)/python -m tests.e2e.linux applications
 
-cluster-test: $(STAMP) ## the operator as Pods, from install to uninstall; CLUSTER= or KUBECONFIG=, USERS=, ONLY=readme (needs pipx)
+cluster-test: $(STAMP) ## test the operator as Pods, from install to uninstall; CLUSTER= or KUBECONFIG=, USERS=, ONLY=readme (needs pipx)
 	$(BIN)/python -m tests.e2e.cluster
 
-gitops-test: $(STAMP) ## the GitOps guide with a real Argo CD, and Flux if KUSTOMIZE_CONTROLLER= is its path, in a network namespace (needs Linux, micromamba, KUBEBUILDER_ASSETS, LLDAP_SERVERS); ONLY=
+gitops-test: $(STAMP) ## test the GitOps guide with a real Argo CD in a network namespace; KUSTOMIZE_CONTROLLER=PATH adds Flux, ONLY= (needs Linux, micromamba, KUBEBUILDER_ASSETS, LLDAP_SERVERS)
 	$(BIN)/python -m hack.tools.argocd
 	unshare --net --map-root-user $(BIN)/python -m tests.e2e.gitops $(ONLY)
 
-machines: ## the demo on each Python that is promised, installed in each way, and the tests without root or .git; PYTHONS=, ONLY=3.14
+machines: ## test the demo and each way to install on the supported Python versions, and run the tests without root or .git; PYTHONS=, ONLY=3.14
 	@$(PYTHON) -m hack.machines $(ONLY)
 
 ##@ Long runs
 
-failover: $(STAMP) ## 200 forced failovers of two replicas, half an hour; COUNT=, SEED=
+failover: $(STAMP) ## force 200 failovers between two replicas; COUNT=, SEED= (takes half an hour)
 	FAILOVERS=$(or $(COUNT),200) SEED=$(or $(SEED),7) $(BIN)/python -m pytest -s tests/fuzz/failover
 
-faults: $(STAMP) ## every fault at every outward call, hours; EVERY=9 OFFSET=4 takes every ninth plan, PLAN=file replays one
+faults: $(STAMP) ## inject every fault into every call to a server; EVERY=9 OFFSET=4 runs every ninth fault plan, PLAN=file repeats one (takes hours)
 	$(BIN)/python -m tests.fuzz.faults $(if $(PLAN),--plan $(PLAN),--save build/faults $(if $(EVERY),--every $(EVERY) --offset $(or $(OFFSET),0),--objects 10000))
 
-sequences: $(STAMP) ## random edits and histories of access, 1,000 of each; COUNT= (or STEPS=, 25 a sequence), SEED=, ONLY=access
+sequences: $(STAMP) ## run each test of random operations with 1,000 sequences; COUNT= (or STEPS=, at 25 per sequence), SEED=, ONLY=access
 	PYTHONHASHSEED=0 SEQUENCES=$(or $(COUNT),$(if $(STEPS),$$((($(STEPS) + 24) / 25))),1000) $(BIN)/python -m pytest -n 2 --maxschedchunk 1 tests/fuzz/sequences$(ONLY:%=/test_%.py) $(if $(SEED),--hypothesis-seed=$(SEED))
 
-histories: $(STAMP) ## COUNT= histories of access from SEED=, listing all that fail; SHRINK=1 shortens those
+histories: $(STAMP) ## run COUNT= random histories of access changes, starting at SEED=, and list all that fail; SHRINK=1 minimises the failures
 	$(BIN)/python -m tests.fuzz.sequences.access --first $(or $(SEED),0) --count $(or $(COUNT),1000) $(if $(SHRINK),--shrink) --without $(WITHOUT)
 
-mutants: $(STAMP) ## small errors put into the product, an hour and more; PATHS=, MINUTES=, COUNT=, SEED=
+mutants: $(STAMP) ## put small bugs into the code to see whether the tests notice; PATHS=, MINUTES=, COUNT=, SEED= (takes an hour or more)
 	$(BIN)/python -m hack.mutants --count $(or $(COUNT),300) $(if $(SEED),--seed $(SEED)) $(if $(MINUTES),--minutes $(MINUTES)) $(PATHS)
 
 ##@ Generated files
 
-docs: $(STAMP) ## the site of docs/, strictly, into build/site
+docs: $(STAMP) ## build the manual into build/site, and fail on warnings
 	$(BIN)/mkdocs build --strict
 
-picture: $(STAMP) ## the README's terminal, from a run of its example (needs kubectl)
+picture: $(STAMP) ## run the README's example, and redraw its terminal picture (needs kubectl)
 	$(BIN)/python -m hack.picture
 
-generate: $(STAMP) ## write again what the code can generate: CRDs, reference pages
+generate: $(STAMP) ## regenerate the CRDs, install manifests, chart files and reference pages
 	$(BIN)/python -m controller.commands.generate
 
-# Each lock has what those before it lack; what is locked for some machines only may come again.
+# Each lock file omits the packages that the lock files in LACKING's argument already pin. A package
+# that is pinned only for some platforms may be repeated.
 COMPILE = $(UV) pip compile --quiet --upgrade --universal --python-version 3.11 --generate-hashes --no-header --no-annotate
 LACKING = $$(sed -nE 's/^([^ =]+)==[^ ;]+ .$$/--no-emit-package \1/p' $(1)) $(1:%=-c %)
 
@@ -137,7 +139,7 @@ $(UV):
 	@$(PYTHON) -m venv build/uv
 	@build/uv/bin/python -m pip install --quiet --disable-pip-version-check uv
 
-lock: $(UV) ## new versions of all dependencies
+lock: $(UV) ## upgrade all dependencies in requirements/*.lock
 	$(COMPILE) setup.cfg -o requirements/run.lock
 	$(COMPILE) setup.cfg --extra sandbox $(call LACKING,requirements/run.lock) -o requirements/sandbox.lock
 	$(COMPILE) requirements/dev.in $(call LACKING,$(LOCKS)) -o requirements/dev.lock
@@ -151,7 +153,7 @@ BUILD_IMAGE = docker buildx build --platform linux/amd64,linux/arm64 --tag lldap
 HELM = helm=$$($(PYTHON) -m hack.tools.helm) && "$$helm"
 CHECKSUMS = cd dist && sha256sum *.* > SHA256SUMS
 
-release: $(STAMP) ## what a release consists of, into dist/: wheel, image, raw manifests, chart, schemas, notes, checksums
+release: $(STAMP) ## build the wheel, image, raw manifests, chart, schemas, notes and checksums into dist/
 	rm -rf dist && mkdir dist
 	$(BIN)/python -m pip wheel --quiet --disable-pip-version-check --no-deps --no-build-isolation --wheel-dir dist .
 	cp deploy/install*.yaml dist
@@ -161,13 +163,14 @@ release: $(STAMP) ## what a release consists of, into dist/: wheel, image, raw m
 	$(BUILD_IMAGE)
 	$(CHECKSUMS)
 
-# A registry takes only lower case, and the name of an account on GitHub may have capitals.
+# Convert REGISTRY to lower case, because image names require it and GitHub account names may
+# contain capitals.
 TARGET = $(shell printf %s '$(REGISTRY)' | tr A-Z a-z | sed 's|/*$$||')
 DIGEST = $$(cat build/publish/digest)
-# Where the notes tell users to get the files of dist/.
+# The URL from which the release notes tell users to download the files of dist/.
 DOWNLOADS = $(if $(GITHUB_REPOSITORY),$(GITHUB_SERVER_URL)/$(GITHUB_REPOSITORY)/releases/download/v$(VERSION),file://$(CURDIR)/dist)
 
-check-publish: check-target check-released ## whether REGISTRY= and TAG= fit and all new names are recorded, before anything is built
+check-publish: check-target check-released ## check that REGISTRY= and TAG= are valid, and that tests/data/released records all new public names
 
 check-released: $(STAMP)
 	@$(BIN)/python -m tests.compat.released --check
@@ -195,7 +198,7 @@ check-public: ## warn if the published image or chart needs a login; REGISTRY=HO
 	  skopeo inspect --raw --no-creds $(if $(PLAIN_HTTP),--tls-verify=false) docker://$(TARGET)/$$name:$(VERSION) >/dev/null || \
 	  echo "::warning::$(TARGET)/$$name cannot be pulled without a login: see docs/run/image.md"; done
 
-github-release: ## make a release on GitHub of what make publish left in dist/ (needs gh)
+github-release: ## create a GitHub release from the files that `make publish` wrote into dist/ (needs gh)
 	gh release create v$(VERSION) --verify-tag --title $(VERSION) --notes-file dist/notes.md dist/*
 
 workflows: ## check .github/workflows (needs actionlint)
@@ -208,32 +211,32 @@ $(BENCH)/.set-up: $(LOCKS) requirements/bench.lock
 	@$(BENCH)/bin/python $(INSTALL) --require-hashes $(^:%=-r %)
 	@touch $@
 
-bench: $(BENCH)/.set-up ## how fast it is, every scenario; COUNT=, ONLY= (needs KUBEBUILDER_ASSETS; see docs/benchmarks.md)
+bench: $(BENCH)/.set-up ## run every benchmark scenario; COUNT=, ONLY= (needs KUBEBUILDER_ASSETS; see docs/benchmarks.md)
 	$(BENCH)/bin/python -m benchmarks quick $(if $(COUNT),--count $(COUNT)) $(if $(ONLY),--only '$(ONLY)')
 
-bench-targets: $(BENCH)/.set-up ## only the tables of docs/benchmarks.md and docs/performance.md; COUNT=, ONLY=
+bench-targets: $(BENCH)/.set-up ## run only the benchmarks for the tables in docs/benchmarks.md and docs/performance.md; COUNT=, ONLY=
 	$(BENCH)/bin/python -m benchmarks targets $(if $(COUNT),--count $(COUNT)) $(if $(ONLY),--only '$(ONLY)')
 
-bench-polling: $(BENCH)/.set-up ## polling, also in large directories; COUNT=, ONLY=
+bench-polling: $(BENCH)/.set-up ## measure the polling of lldap, also with large directories; COUNT=, ONLY=
 	$(BENCH)/bin/python -m benchmarks polling $(if $(COUNT),--count $(COUNT)) $(if $(ONLY),--only '$(ONLY)')
 
-bench-costs: $(BENCH)/.set-up ## a user's cost against the last release and kopf; COUNT=, ONLY=
+bench-costs: $(BENCH)/.set-up ## compare the cost per user with the last release and with kopf; COUNT=, ONLY=
 	$(BENCH)/bin/python -m benchmarks costs $(if $(COUNT),--count $(COUNT)) $(if $(ONLY),--only '$(ONLY)')
 
 bench-bootstrap: $(BENCH)/.set-up ## compare with lldap's bootstrap.sh; BOOTSTRAP= and SET_PASSWORD= are paths; COUNT=
 	$(BENCH)/bin/python -m benchmarks.bootstrap --script '$(BOOTSTRAP)' --set-password '$(SET_PASSWORD)' $(if $(COUNT),--count $(COUNT))
 
-bench-validate: $(READY_TO_RUN) ## how fast validate is, in a minute
+bench-validate: $(READY_TO_RUN) ## measure the speed of `validate` (takes a minute)
 	$(BIN)/python -m benchmarks.validating
 
-bench-plan: $(STAMP) ## CPU time of plan for 1,000 new users; AGAINST= a checkout instead of the last release
+bench-plan: $(STAMP) ## compare the CPU time of `plan` for 1,000 new users with the last release, or with the checkout in AGAINST=
 	$(BIN)/python -m benchmarks.planning $(if $(AGAINST),--against $(AGAINST))
 
-bench-full: $(BENCH)/.set-up ## every scenario, also with 10,000 and 50,000 objects: hours
+bench-full: $(BENCH)/.set-up ## run every benchmark scenario, also with 10,000 and 50,000 objects (takes hours)
 	$(BENCH)/bin/python -m benchmarks full
 
-size: $(STAMP) ## lines of code of the sandbox, which is to be smaller than the product
+size: $(STAMP) ## count the lines of code of the sandbox, which should stay smaller than the product
 	$(BIN)/python -m hack.sandbox_figures
 
-sandbox: $(STAMP) ## the same, how soon the sandbox is there, and 10,000 users in it
+sandbox: $(STAMP) ## measure the sandbox's size, its start-up time, and its speed with 10,000 users
 	$(BIN)/python -m hack.sandbox_figures --speed

@@ -1,4 +1,5 @@
-# Pull requests always play the same histories. Each run of this workflow plays new ones.
+# Runs the random tests of `make histories` with new seeds each week. Pull requests always use the
+# same seeds.
 name: Histories
 on:
   schedule:

@@ -1,4 +1,4 @@
-# Publishes a tag: see docs/releases.md.
+# Tests and publishes a release when a version tag is pushed. See docs/releases.md.
 name: Release
 on:
   push:
@@ -24,8 +24,10 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     permissions:
-      contents: write # for the release
-      packages: write # for the image and the chart
+      # Needed to create the GitHub release.
+      contents: write
+      # Needed to push the image and the chart.
+      packages: write
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:

@@ -16,7 +16,8 @@ jobs:
         stage: [quick, servers, manual, random]
     env:
       STAGE: ${{ matrix.stage }}
-      LLDAP_DATABASES: sqlite # Installing the other two needs root.
+      # Test lldap only on SQLite, because installing PostgreSQL and MariaDB needs root.
+      LLDAP_DATABASES: sqlite
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -30,7 +31,7 @@ jobs:
           cache-dependency-path: hack/tools/modules/*/go.sum
       - run: make lldap-server
       - run: .ci/run "$STAGE"
-  # This job has not run yet, so a release does not wait for it.
+  # This job has never run on GitHub, so it is skipped for tags and cannot block a release.
   macos:
     if: github.ref_type != 'tag'
     runs-on: macos-15

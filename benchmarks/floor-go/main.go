@@ -1,4 +1,5 @@
-// The floor in Go: what benchmarks/floor.py does, for new users.
+// This benchmark baseline creates new users with only the necessary calls to the API server and
+// lldap. It is the Go version of benchmarks/floor.py, and handles no failures.
 package main
 
 import (
@@ -58,7 +59,8 @@ func (c *client) call(method, url, token, contentType string, body, answer any) 
 	}
 	request, err := http.NewRequest(method, url, data)
 	must(err)
-	request.Header["X-Idempotency-Key"] = nil // sent again, as in Python, if an idle connection was closed
+	// Let net/http repeat the request if the server closed an idle connection, as in Python.
+	request.Header["X-Idempotency-Key"] = nil
 	request.Header.Set("Content-Type", contentType)
 	request.Header.Set("Authorization", "Bearer "+token)
 	response, err := c.http.Do(request)

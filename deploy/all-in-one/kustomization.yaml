@@ -1,6 +1,6 @@
-# Only for earlier releases: see ../README.md.
-# The operator, the policies, the roles, and an lldap with PostgreSQL.
-# The CRDs are apart (../crds); the two Secrets are made by hand. ../quickstart builds on this.
+# Kept for installations from earlier releases. See ../README.md.
+# Installs the operator, the admission policies, the user roles, and an lldap with PostgreSQL. Apply
+# ../crds and create the Secrets lldap and lldap-operator yourself.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

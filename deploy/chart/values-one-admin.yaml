@@ -1,5 +1,6 @@
-# The value `setup: one-admin` without its two guards. Prefer that value. Name this file first, and
-# your own values after it. deploy/one-admin is the same for Kustomize.
+# Prefer the value `setup: one-admin`, which also sets LLDAP_MASS_DELETION_THRESHOLD and
+# LLDAP_RECREATE_DELETED_ACCOUNTS. If you use this file, pass it to Helm before your own values. For
+# Kustomize, use deploy/one-admin.
 lldap:
   existingSecret: lldap-operator
 

@@ -1,10 +1,11 @@
-# one-admin: the defaults of setups/one-admin.yaml, for an lldap whose people go on using its web UI.
-# Your own values win over them. Empty: the defaults for a cluster with several teams.
+# Selects a set of defaults, which your own values override. Use one-admin (setups/one-admin.yaml)
+# if people go on using lldap's web UI. Leave it empty for a cluster with several teams.
 setup: ""
 
-# This cluster's name in lldap, by which a rebuilt cluster gets its accounts back. No other running
-# cluster with the same lldap may have it. Empty: the uid of the namespace kube-system. If the
-# operator runs already, use the id that `kubectl lldap doctor` prints.
+# Identifies this cluster in lldap. A rebuilt cluster with the same id gets its accounts back. Two
+# running clusters that share an lldap need different ids. If empty, the id is the uid of the
+# namespace kube-system. If the operator runs already, use the id that `kubectl lldap doctor`
+# prints.
 clusterId: ""
 
 lldap:
@@ -12,8 +13,8 @@ lldap:
   url: ""
   # The operator's account in lldap, a member of lldap_admin.
   username: admin
-  # Required: a Secret in the release's namespace, with that account's password and a key of at
-  # least 32 random bytes. With setup: one-admin it is lldap-operator.
+  # Required: a Secret in the release's namespace, with that account's password and a hash key of at
+  # least 32 random bytes. With setup: one-admin, the default is lldap-operator.
   existingSecret: ""
   secretKeys:
     password: password
@@ -26,25 +27,28 @@ lldap:
 
 image:
   repository: lldap-operator
-  # Empty: the chart's appVersion.
+  # If empty, the tag is the chart's appVersion.
   tag: ""
   digest: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# Each operator of a cluster needs its own. Objects choose it by the instance label.
+# The name of this operator, unique in the cluster. Objects select an operator by this name in the
+# label lldap-operator.lukidoescode.com/lldap-instance.
 instance: default
-# Empty: all. Otherwise the operator has permissions only there and in virtualGroupNamespace.
-# The namespaces must exist.
+# The namespaces to watch, which must exist. The operator gets permissions for objects only there
+# and in virtualGroupNamespace. If empty, it watches all namespaces.
 watchNamespaces: []
-# Where the objects of lldap's built-in groups live. Empty: the release's namespace.
+# The namespace for the LldapGroups of lldap's built-in groups. If empty, the release's namespace.
 virtualGroupNamespace: ""
 
-# For Generate and GenerateOnce: the permission to write Secrets, and the policy that limits it.
+# Lets the operator write Secrets, which the password policies Generate and GenerateOnce need. An
+# admission policy limits that permission to generated Secrets.
 generatedPasswords:
-  # Unset: false, or true with setup: one-admin.
+  # The default is false, or true with setup: one-admin.
   enabled: null
-  # For those Secrets, such as ldap://lldap.lldap.svc:3890 and dc=example,dc=org.
+  # The LDAP address and base DN to write into generated Secrets, such as
+  # ldap://lldap.lldap.svc:3890 and dc=example,dc=org.
   ldapUrl: ""
   baseDn: ""
 
@@ -52,7 +56,8 @@ generatedPasswords:
 settings:
   LOG_LEVEL: info
 
-# A cluster has these three once: switch them off in every release but one.
+# The CRDs, admission policies and user roles are cluster-wide. If you install the chart several
+# times, enable them in only one release.
 crds:
   enabled: true
 policies:
@@ -61,17 +66,18 @@ userRoles:
   enabled: true
 
 monitoring:
-  # What your Prometheus selects by, such as release: kube-prometheus-stack.
+  # The labels by which your Prometheus selects monitors and rules, such as release:
+  # kube-prometheus-stack.
   labels: {}
-  # One of the two.
+  # Enable either podMonitor or serviceMonitor, not both.
   podMonitor: false
   serviceMonitor: false
   # More fields of the monitor's endpoint, such as interval, tlsConfig and authorization.
   endpoint: {}
-  # Alerts and dashboard cover all instances: switch them on in one release.
+  # The alerts and the dashboard cover all operators in the cluster, so enable them in one release.
   rules: false
   dashboard: false
-  # Where your copy of the repository can be browsed. It makes each alert's runbook a link.
+  # The URL at which your copy of the repository can be browsed. Alerts then link to their runbooks.
   runbookBaseUrl: ""
   # A Secret with tls.crt and tls.key. /metrics is then served over TLS, and only to accounts that
   # are bound to the ClusterRole NAME-metrics-reader.
@@ -79,7 +85,7 @@ monitoring:
 
 networkPolicy:
   enabled: true
-  # Who may reach /metrics.
+  # The NetworkPolicy peers that may reach /metrics.
   metricsFrom:
     - namespaceSelector: {}
       podSelector:
@@ -92,7 +98,8 @@ podDisruptionBudget:
 serviceAccount:
   annotations: {}
 
-# One replica works, the others wait for its Lease. Unset: 2, or 1 with setup: one-admin.
+# Only the leader works, and the other replicas stand by. The default is 2, or 1 with setup:
+# one-admin.
 replicaCount: null
 resources:
   requests:
@@ -104,7 +111,7 @@ resources:
 nodeSelector: {}
 tolerations: []
 affinity: {}
-# Empty: over nodes and zones, where possible.
+# If empty, the Pods are spread over nodes and zones where possible.
 topologySpreadConstraints: []
 priorityClassName: ""
 
@@ -118,8 +125,8 @@ securityContext:
   capabilities:
     drop: [ALL]
 
-# The name of the release's objects. Empty: the release's name, with -lldap-operator unless it
-# contains that.
+# The name of the release's objects. If empty, it is the release's name, with -lldap-operator
+# appended unless the name already contains lldap-operator.
 fullnameOverride: ""
 commonLabels: {}
 deploymentAnnotations: {}

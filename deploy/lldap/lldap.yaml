@@ -18,7 +18,8 @@ spec:
         app.kubernetes.io/name: lldap
     spec:
       automountServiceAccountToken: false
-      enableServiceLinks: false # they would be read as LLDAP_* settings
+      # lldap would read the Service's LLDAP_* environment variables as its own settings.
+      enableServiceLinks: false
       securityContext:
         runAsNonRoot: true
         runAsUser: 1000
@@ -39,7 +40,8 @@ spec:
             - name: LLDAP_KEY_SEED_FILE
               value: /etc/lldap/key-seed
             - name: LLDAP_KEY_FILE
-              value: "" # the seed stands for it
+              # No key file is needed, because lldap derives its key from the seed.
+              value: ""
             - name: POSTGRES_PASSWORD
               valueFrom:
                 secretKeyRef:
@@ -52,7 +54,8 @@ spec:
               containerPort: 17170
             - name: ldap
               containerPort: 3890
-          startupProbe: # PostgreSQL may come later
+          # Give lldap time to start, because PostgreSQL may not be ready yet.
+          startupProbe:
             httpGet:
               path: /health
               port: http
@@ -90,7 +93,8 @@ spec:
           secret:
             secretName: lldap
             defaultMode: 0440
-        - name: data # its configuration file only
+        # This volume holds only lldap's configuration file. The accounts are in PostgreSQL.
+        - name: data
           emptyDir:
             sizeLimit: 16Mi
 ---

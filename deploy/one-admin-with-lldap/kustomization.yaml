@@ -1,5 +1,5 @@
-# Only for earlier releases: see ../README.md.
-# ../one-admin, and an lldap with PostgreSQL to try it with.
+# Kept for installations from earlier releases. See ../README.md.
+# Installs ../one-admin together with a sample lldap and PostgreSQL.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -1,5 +1,5 @@
-# The base of ../setups/one-admin, without its two guards. Prefer that overlay.
-# ../chart/values-one-admin.yaml is the same for Helm.
+# Prefer the overlay ../setups/one-admin, which adds LLDAP_MASS_DELETION_THRESHOLD and
+# LLDAP_RECREATE_DELETED_ACCOUNTS to this base. For Helm, use ../chart/values-one-admin.yaml.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -1,5 +1,5 @@
-# The operator for some namespaces: no right to read Secrets or objects of any other. It looks at
-# its own namespace; each further one is named in WATCH_NAMESPACES and gets ../watched-namespace:
+# Installs the operator with permission to read Secrets and objects only in selected namespaces. It
+# watches its own namespace. To add another, list it in WATCH_NAMESPACES and run:
 #   kubectl apply -n team-a -k deploy/watched-namespace
 # An overlay with another `namespace` must set WATCH_NAMESPACES too.
 apiVersion: kustomize.config.k8s.io/v1beta1
@@ -7,7 +7,8 @@ kind: Kustomization
 resources:
   - ../operator
   - rolebinding.yaml
-# The binding stays, with nobody in it: one that an earlier install made would grant everything.
+# Keep the ClusterRoleBinding, but without subjects. If it were left out, the binding from an
+# earlier cluster-wide install would remain and give access to all namespaces.
 patches:
   - target:
       kind: ClusterRoleBinding

@@ -1,5 +1,6 @@
-# Looked at before each deletion in lldap: while one of these goes, nothing is deleted there. The
-# uid of kube-system is the name of the cluster in the marks on accounts.
+# The operator reads its CRDs and its namespace before it deletes anything in lldap. If one of them
+# is being deleted, it assumes an uninstall and deletes nothing. It reads kube-system because that
+# namespace's uid is the default cluster id.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -15,9 +16,10 @@ rules:
     verbs: [get]
   - apiGroups: [""]
     resources: [namespaces]
-    resourceNames: [kube-system, lldap-operator] # role.yaml covers a namespace of another name
+    # If the operator's namespace has another name, role.yaml allows reading it.
+    resourceNames: [kube-system, lldap-operator]
     verbs: [get]
-  # For `doctor` in the Pod.
+  # `doctor` checks the admission policies when it runs in the operator's Pod.
   - apiGroups: [admissionregistration.k8s.io]
     resources: [validatingadmissionpolicies, validatingadmissionpolicybindings]
     resourceNames:

@@ -1,5 +1,5 @@
-# What the operator does in a namespace that it watches: bound for all of them here, one by one
-# in ../operator-namespaced.
+# The operator's permissions in the namespaces that it watches. This folder binds the role
+# cluster-wide, and ../operator-namespaced binds it in single namespaces.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -7,9 +7,9 @@ metadata:
 rules:
   - apiGroups: [lldap-operator.lukidoescode.com]
     resources: [lldapusers, lldapgroups, lldapmemberships, lldapattributeschemas]
-    # patch: our finalizer. operate: by this verb the admission policies know an operator.
+    # `patch` is for the finalizer. The admission policies recognise an operator by `operate`.
     verbs: [get, list, watch, patch, operate]
-  # The memberships of a user's spec.groups.
+  # The operator generates an LldapMembership for each name in an LldapUser's spec.groups.
   - apiGroups: [lldap-operator.lukidoescode.com]
     resources: [lldapmemberships]
     verbs: [create, delete]
@@ -20,7 +20,8 @@ rules:
       - lldapmemberships/status
       - lldapattributeschemas/status
     verbs: [patch]
-  # Passwords. List and watch are of metadata only, but RBAC cannot tell.
+  # The operator reads passwords from Secrets. It lists and watches only their metadata, but RBAC
+  # has no separate permission for that.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [get, list, watch]

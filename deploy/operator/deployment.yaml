@@ -6,7 +6,8 @@ metadata:
   labels:
     app.kubernetes.io/name: lldap-operator
 spec:
-  replicas: 2 # one works, the other waits for its Lease
+  # Only the leader works. The other replica stands by to take over the Lease.
+  replicas: 2
   selector:
     matchLabels:
       app.kubernetes.io/name: lldap-operator
@@ -25,9 +26,11 @@ spec:
       serviceAccountName: lldap-operator
       automountServiceAccountToken: true
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 15 # it ends within 5 s of SIGTERM and gives the Lease back
+      # The operator releases the Lease and exits within 5 seconds of SIGTERM.
+      terminationGracePeriodSeconds: 15
       securityContext:
-        runAsNonRoot: true # the image says as whom; OpenShift says it itself
+        # runAsUser is unset, because the image sets the user id, and OpenShift assigns its own.
+        runAsNonRoot: true
         seccompProfile:
           type: RuntimeDefault
       topologySpreadConstraints:
@@ -93,7 +96,8 @@ spec:
               cpu: 50m
               memory: 192Mi
             limits:
-              memory: 512Mi # docs/performance.md says how much a directory takes
+              # docs/performance.md says how much memory a directory of a given size needs.
+              memory: 512Mi
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -114,8 +118,8 @@ spec:
                 path: password
               - key: hash-key
                 path: hash-key
-        # The library of OPAQUE's group unpacks a shared object here when it is loaded, so this
-        # must not be mounted noexec.
+        # Do not mount this volume noexec. A library for lldap's password protocol unpacks a shared
+        # object here and loads it.
         - name: tmp
           emptyDir:
             sizeLimit: 32Mi

@@ -22,7 +22,8 @@ resources:
   - deployment.yaml
   - poddisruptionbudget.yaml
   - networkpolicy.yaml
-# Its name is no other object's: kustomize would write its hash into resourceNames of the Roles too.
+# The ConfigMap's name must differ from the names of all other objects. Otherwise Kustomize would
+# also append the ConfigMap's hash to that name in the resourceNames of the Roles.
 configMapGenerator:
   - name: lldap-operator-config
     namespace: lldap-operator

@@ -7,11 +7,14 @@ spec:
   podSelector:
     matchLabels:
       app.kubernetes.io/name: lldap-operator
-  policyTypes: [Ingress] # the API server and lldap have any address and port
+  # Egress is not restricted, because the API server and lldap can have any address and port.
+  policyTypes: [Ingress]
   ingress:
-    - ports: # probes come from the node, which no selector can name
+    # Allow probes from any source, because they come from the node, which no selector can match.
+    - ports:
         - port: health
-    - from: # Prometheus, in any namespace
+    # Allow Prometheus to scrape from any namespace.
+    - from:
         - namespaceSelector: {}
           podSelector:
             matchLabels:

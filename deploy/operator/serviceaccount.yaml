@@ -3,4 +3,5 @@ kind: ServiceAccount
 metadata:
   name: lldap-operator
   namespace: lldap-operator
-automountServiceAccountToken: false # the Deployment asks for it
+# The operator's Deployment overrides this, so other Pods do not get the token by default.
+automountServiceAccountToken: false

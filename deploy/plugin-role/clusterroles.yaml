@@ -5,11 +5,11 @@ kind: ClusterRole
 metadata:
   name: lldap-operator-plugin
 rules:
-  # The operator's binding names its namespace.
+  # The plugin finds the operator's namespace in the operator's ClusterRoleBinding.
   - apiGroups: [rbac.authorization.k8s.io]
     resources: [clusterrolebindings]
     verbs: [list]
-  # Whether the host in LLDAP_URL is a Service.
+  # The plugin checks whether the host in LLDAP_URL is a Service.
   - apiGroups: [""]
     resources: [services]
     verbs: [get]

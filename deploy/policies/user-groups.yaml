@@ -1,6 +1,6 @@
-# spec.groups of an LldapUser puts the user into groups, as LldapMemberships do: the operator makes
-# one for each name. So only who may create LldapMemberships in the namespace writes the field.
-# This holds for a user that is being deleted too: a retained account gets its last spec.
+# Writing spec.groups of an LldapUser requires the permission to create LldapMemberships in the
+# namespace, because the operator generates an LldapMembership for each name. This includes an
+# LldapUser that is being deleted, because its last spec is applied to a retained account.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

@@ -1,5 +1,5 @@
-# Only for earlier releases: see ../README.md.
-# ../all-in-one, with generated passwords switched on.
+# Kept for installations from earlier releases. See ../README.md.
+# Installs ../all-in-one with generated passwords switched on.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

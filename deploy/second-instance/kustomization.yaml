@@ -1,5 +1,5 @@
-# A second operator, for another lldap, beside the first: copy this folder and put your own names
-# for `team`, in all its places. Objects choose their operator by the label
+# Installs a second operator for another lldap. Copy this folder, and replace `team` everywhere with
+# your own name. Objects select their operator by the label
 # lldap-operator.lukidoescode.com/lldap-instance.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization

@@ -1,6 +1,6 @@
-# Who may admin, edit or view a namespace may do so with the four kinds in it. None of these roles
-# has */status: that is the operator's. Whoever may write memberships in the operator's own
-# namespace can make administrators of lldap, so grant edit there to nobody else.
+# Extends the Kubernetes roles admin, edit and view to the operator's kinds, without permission to
+# write the status. Anyone who may write LldapMemberships in the namespace of the built-in groups
+# (by default the operator's) can create lldap admins, so grant edit there only to your admins.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 labels:

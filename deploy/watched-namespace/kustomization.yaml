@@ -1,5 +1,5 @@
-# Lets the operator of ../operator-namespaced work in one more namespace, the one given with -n.
-# Name it in WATCH_NAMESPACES too. Before you take it away, see docs/run/uninstall.md.
+# Gives the operator from ../operator-namespaced access to the namespace that you pass with -n. Also
+# add that namespace to WATCH_NAMESPACES. Before you remove the access, see docs/run/uninstall.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 labels:

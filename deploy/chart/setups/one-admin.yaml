@@ -1,4 +1,4 @@
-# The defaults that `setup: one-admin` chooses. deploy/setups/one-admin is the same for Kustomize.
+# The chart's defaults with `setup: one-admin`. For Kustomize, use deploy/setups/one-admin.
 lldap:
   existingSecret: lldap-operator
 
@@ -16,7 +16,8 @@ settings:
   LLDAP_RECYCLE_BIN_SECONDS: 7d
   # A person who was deleted in the web UI stays deleted.
   LLDAP_RECREATE_DELETED_ACCOUNTS: "false"
-  # Three deletions within the delay, or that of the last admin, wait for a confirmation.
+  # Wait for a confirmation if three users or three groups are deleted within the deletion delay, or
+  # if the last admin is deleted.
   LLDAP_MASS_DELETION_THRESHOLD: "3"
 
 replicaCount: 1

@@ -1,4 +1,5 @@
-{{/* At most 55 characters: the Service adds -metrics. A hash keeps long names apart. */}}
+{{/* Returns the name of the release's objects. A long name is cut to 55 characters, because the
+Service appends -metrics. A hash keeps the shortened names distinct. */}}
 {{- define "lldap-operator.fullname" -}}
 {{- $name := .Release.Name -}}
 {{- if not (contains "lldap-operator" $name) }}{{ $name = printf "%s-lldap-operator" $name }}{{ end -}}
@@ -6,7 +7,7 @@
 {{- .Values.fullnameOverride | default $name -}}
 {{- end }}
 
-{{/* Fills the values that are unset from the setup. A template that reads one calls this first. */}}
+{{/* Fills unset values with the defaults of .Values.setup. Call this before reading such a value. */}}
 {{- define "lldap-operator.applySetup" -}}
 {{- with .Values.setup -}}
   {{- include "lldap-operator.fill" (list $.Values ($.Files.Get (printf "setups/%s.yaml" .) | fromYaml)) -}}
@@ -14,7 +15,8 @@
 {{- include "lldap-operator.fill" (list .Values (dict "replicaCount" 2)) -}}
 {{- end }}
 
-{{/* (list VALUES DEFAULTS). Sprig's merge would also replace a false or a 0 that somebody wrote. */}}
+{{/* Takes (list VALUES DEFAULTS), and copies each default whose value is unset. Sprig's merge would
+also overwrite an explicit false or 0. */}}
 {{- define "lldap-operator.fill" -}}
 {{- $values := first . -}}
 {{- range $key, $default := last . -}}
@@ -41,13 +43,14 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- merge (include "lldap-operator.selector" . | fromYaml) $labels (.Values.commonLabels | default dict) | toYaml -}}
 {{- end }}
 
-{{/* (list . PATH): the text of a raw manifest. `make generate` copies these from deploy/ to files/. */}}
+{{/* Takes (list . PATH), and returns the text of that raw manifest. `make generate` copies the
+manifests from deploy/ to files/. */}}
 {{- define "lldap-operator.file" -}}
 {{- $path := printf "files/%s" (last .) -}}
 {{- (first .).Files.Get $path | required (printf "%s is missing: use the packaged chart, or copy the whole folder deploy/chart" $path) -}}
 {{- end }}
 
-{{/* (list . OBJECT): a document with the release's labels. */}}
+{{/* Takes (list . OBJECT), and renders the object as a YAML document with the release's labels. */}}
 {{- define "lldap-operator.document" -}}
 {{- $object := last . -}}
 {{- $labels := include "lldap-operator.labels" (first .) | fromYaml -}}
@@ -57,8 +60,8 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 
 {{/*
-(list . OBJECT CHANGES): an object of the raw manifests as one of this release, with its name and in
-its namespace. CHANGES are merged into it.
+Takes (list . OBJECT CHANGES), and renders an object from the raw manifests with the release's name
+and namespace. CHANGES are merged into the object.
 */}}
 {{- define "lldap-operator.own" -}}
 {{- $root := first . -}}
@@ -76,7 +79,7 @@ its namespace. CHANGES are merged into it.
 {{- include "lldap-operator.document" (list $root (mergeOverwrite $object (last . | deepCopy))) -}}
 {{- end }}
 
-{{/* (list . PATH CHANGES): the same for the object in a file. */}}
+{{/* Takes (list . PATH CHANGES), and renders the object in that file as an object of this release. */}}
 {{- define "lldap-operator.ownFile" -}}
 {{- $object := include "lldap-operator.file" (initial .) | fromYaml -}}
 {{- include "lldap-operator.own" (list (first .) $object (last .)) -}}
@@ -98,7 +101,7 @@ its namespace. CHANGES are merged into it.
   "METRICS_TLS_CERT_FILE" (and $values.monitoring.tlsSecret "/etc/lldap-operator-metrics/tls.crt")
   "METRICS_TLS_KEY_FILE" (and $values.monitoring.tlsSecret "/etc/lldap-operator-metrics/tls.key")
 -}}
-{{- /* Roles, volumes and probes are made for these. */ -}}
+{{- /* `settings` may not set these variables, because the Roles, volumes and probes depend on them. */ -}}
 {{- $reserved := concat (keys $own) (list
   "LLDAP_ADMIN_PASSWORD" "LLDAP_ADMIN_PASSWORD_FILE" "LLDAP_PASSWORD_HASH_KEY_FILE" "POD_NAME" "POD_NAMESPACE"
   "LEADER_ELECT" "LEASE_NAME" "LEASE_NAMESPACE" "METRICS_ADDRESS" "HEALTH_ADDRESS"

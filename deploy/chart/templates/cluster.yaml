@@ -1,6 +1,6 @@
 {{- /*
-What a cluster has once. The CRDs are not in crds/, which Helm never upgrades; their annotation
-helm.sh/resource-policy keeps them at an uninstall.
+The cluster-wide objects that all releases share. The CRDs are not in crds/, because Helm never
+upgrades that folder. Their annotation helm.sh/resource-policy keeps them at an uninstall.
 */}}
 {{- range $folder, $part := dict "crds" .Values.crds "policies" .Values.policies "user-roles" .Values.userRoles }}
   {{- if $part.enabled }}

@@ -4,7 +4,7 @@
 {{- $container := first $raw.template.spec.containers }}
 {{- $ca := .Values.lldap.ca }}
 {{- if and $ca.configMap $ca.secret }}{{ fail "set lldap.ca.configMap or lldap.ca.secret, not both" }}{{ end }}
-{{- /* New settings restart the Pods. */}}
+{{- /* The checksum restarts the Pods when the settings change. */}}
 {{- $checksum := dict "checksum/config" (include "lldap-operator.settings" . | sha256sum) }}
 apiVersion: apps/v1
 kind: Deployment

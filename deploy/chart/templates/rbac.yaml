@@ -7,10 +7,11 @@
 {{- include "lldap-operator.ownFile" (list . "operator/serviceaccount.yaml" (dict "metadata" $account)) }}
 
 {{- $role := include "lldap-operator.file" (list . "operator/role.yaml") | fromYaml }}
-{{- /* A Role would be deleted with the namespace of the built-in groups, which the operator outlives. */}}
+{{- /* Allow creating LldapGroups in the ClusterRole, because a Role in the namespace of the built-in
+groups would be lost if that namespace is deleted. */}}
 {{- $createsGroupsAnywhere := and (ne $builtIn .Release.Namespace) (not .Values.watchNamespaces) }}
 
-{{- /* In the watched namespaces. */}}
+{{- /* Permissions in the watched namespaces. */}}
 {{- $watches := include "lldap-operator.file" (list . "operator/clusterrole.yaml") | fromYaml }}
 {{- if .Values.generatedPasswords.enabled }}
   {{- range include "lldap-operator.file" (list . "components/generated-passwords/right.yaml") | fromYamlArray }}
@@ -36,7 +37,7 @@
   {{- include "lldap-operator.ownFile" (list . "operator/clusterrolebinding.yaml" dict) }}
 {{- end }}
 
-{{- /* In the cluster. */}}
+{{- /* Permissions for cluster-scoped objects. */}}
 {{- $reads := include "lldap-operator.file" (list . "operator/clusterrole-reads.yaml") | fromYaml }}
 {{- range $reads.rules }}
   {{- if has "namespaces" .resources }}
@@ -51,7 +52,7 @@
   {{- end }}
 {{- end }}
 
-{{- /* In its own namespace, and in that of the built-in groups. */}}
+{{- /* Permissions in the operator's namespace, and in the namespace of the built-in groups. */}}
 {{- $rulesByNamespace := dict }}
 {{- range $role.rules }}
   {{- if and (has "leases" .resources) .resourceNames }}

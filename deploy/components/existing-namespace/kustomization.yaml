@@ -1,5 +1,5 @@
-# For a namespace that is not the operator's alone: the manifests then neither create, label nor
-# delete it. Put this into an overlay of ../../operator:
+# Installs the operator into a namespace that it shares with other workloads. The manifests then do
+# not create, label or delete the namespace. Put this into an overlay of ../../operator:
 #   namespace: security
 #   components: [../deploy/components/existing-namespace]
 apiVersion: kustomize.config.k8s.io/v1alpha1

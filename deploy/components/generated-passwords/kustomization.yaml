@@ -1,6 +1,6 @@
-# For LldapUsers with passwordPolicy Generate: the operator may write Secrets, wherever it may read
-# them. The policy beside this file keeps it to the Secrets that it made. Put this into an
-# overlay of ../../operator, and say where programs reach lldap:
+# Lets the operator write Secrets in the namespaces that it watches, which the password policies
+# Generate and GenerateOnce need. policy.yaml limits that permission to generated Secrets. Put this
+# into an overlay of ../../operator, with the address at which applications reach lldap:
 #   components: [../deploy/components/generated-passwords]
 #   configMapGenerator: … literals: [LLDAP_LDAP_URL=ldap://…, LLDAP_BASE_DN=dc=…]
 apiVersion: kustomize.config.k8s.io/v1alpha1

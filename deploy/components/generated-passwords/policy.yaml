@@ -1,5 +1,5 @@
-# Who may create any Secret can have the token of any service account made. The operator needs less:
-# it creates, changes and deletes only Secrets that have its type and its label.
+# Allows the operator to create, change and delete only Secrets with the type and label of a
+# generated Secret. Otherwise it could create a token Secret for any service account.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -16,8 +16,8 @@ spec:
         resources: [secrets]
         scope: Namespaced
   matchConditions:
-    # An operator is a service account, of any name, whose Role spells out the verb `operate`.
-    # Admins, Argo CD and Flux have that verb through a wildcard.
+    # Match a service account of any name whose role explicitly lists the verb `operate`. Admins,
+    # Argo CD and Flux have that verb through a wildcard, and do not match.
     - name: is-by-an-operator
       expression: >-
         request.userInfo.username.startsWith('system:serviceaccount:') &&
@@ -31,7 +31,8 @@ spec:
         [dyn(object), dyn(oldObject)].all(secret, secret == null ||
         (secret.type == 'servicebinding.io/ldap' &&
         secret.metadata.?labels[?'app.kubernetes.io/managed-by'].orValue('') == 'lldap-operator'))
-    # RBAC makes whoever installs the operator hold its verbs. They could switch this policy off.
+    # Exempt callers that could switch this policy off anyway. A tool that installs the operator may
+    # have `operate` too, because RBAC lets it grant only permissions that it holds.
     - name: installer
       expression: >-
         authorizer.group('admissionregistration.k8s.io')

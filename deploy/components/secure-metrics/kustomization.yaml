@@ -1,8 +1,8 @@
-# /metrics over TLS, and only for who may `get` that path. The certificate is in the Secret
-# lldap-operator-metrics (keys tls.crt, tls.key), which cert-manager can make; a new one is used
-# without a restart. Put this into an overlay of ../../operator:
+# Serves /metrics over TLS, and only to clients with the RBAC permission to `get` that path. The
+# certificate is in the Secret lldap-operator-metrics (keys tls.crt, tls.key), which cert-manager
+# can create. A renewed certificate needs no restart. Put this into an overlay of ../../operator:
 #   components: [../deploy/components/secure-metrics]
-# and bind the ClusterRole lldap-operator-metrics-reader to the account of Prometheus.
+# Then bind the ClusterRole lldap-operator-metrics-reader to the service account of Prometheus.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:

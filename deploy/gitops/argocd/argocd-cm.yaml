@@ -30,7 +30,7 @@ data:
     if ready == nil then
       return waiting
     end
-    -- These two come before the generation, because no operator is going to observe the change.
+    -- Check Paused and Pending before observedGeneration, because no operator is going to update it.
     if ready.reason == "Paused" then
       return verdict("Suspended", ready)
     end
@@ -40,7 +40,7 @@ data:
     if not current(ready) then
       return waiting
     end
-    -- A dry run is Ready, but lldap does not have what the object declares.
+    -- An object in dry-run is Ready, although the operator has not applied its spec to lldap.
     if ready.reason == "DryRun" then
       return verdict("Suspended", ready)
     end
@@ -83,7 +83,7 @@ data:
     if ready == nil then
       return waiting
     end
-    -- These two come before the generation, because no operator is going to observe the change.
+    -- Check Paused and Pending before observedGeneration, because no operator is going to update it.
     if ready.reason == "Paused" then
       return verdict("Suspended", ready)
     end
@@ -93,7 +93,7 @@ data:
     if not current(ready) then
       return waiting
     end
-    -- A dry run is Ready, but lldap does not have what the object declares.
+    -- An object in dry-run is Ready, although the operator has not applied its spec to lldap.
     if ready.reason == "DryRun" then
       return verdict("Suspended", ready)
     end
@@ -136,7 +136,7 @@ data:
     if ready == nil then
       return waiting
     end
-    -- These two come before the generation, because no operator is going to observe the change.
+    -- Check Paused and Pending before observedGeneration, because no operator is going to update it.
     if ready.reason == "Paused" then
       return verdict("Suspended", ready)
     end
@@ -146,7 +146,7 @@ data:
     if not current(ready) then
       return waiting
     end
-    -- A dry run is Ready, but lldap does not have what the object declares.
+    -- An object in dry-run is Ready, although the operator has not applied its spec to lldap.
     if ready.reason == "DryRun" then
       return verdict("Suspended", ready)
     end
@@ -189,7 +189,7 @@ data:
     if ready == nil then
       return waiting
     end
-    -- These two come before the generation, because no operator is going to observe the change.
+    -- Check Paused and Pending before observedGeneration, because no operator is going to update it.
     if ready.reason == "Paused" then
       return verdict("Suspended", ready)
     end
@@ -199,7 +199,7 @@ data:
     if not current(ready) then
       return waiting
     end
-    -- A dry run is Ready, but lldap does not have what the object declares.
+    -- An object in dry-run is Ready, although the operator has not applied its spec to lldap.
     if ready.reason == "DryRun" then
       return verdict("Suspended", ready)
     end

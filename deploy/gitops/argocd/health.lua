@@ -18,7 +18,7 @@ local waiting = { status = "Progressing", message = "Waiting for the operator to
 if ready == nil then
   return waiting
 end
--- These two come before the generation, because no operator is going to observe the change.
+-- Check Paused and Pending before observedGeneration, because no operator is going to update it.
 if ready.reason == "Paused" then
   return verdict("Suspended", ready)
 end
@@ -28,7 +28,7 @@ end
 if not current(ready) then
   return waiting
 end
--- A dry run is Ready, but lldap does not have what the object declares.
+-- An object in dry-run is Ready, although the operator has not applied its spec to lldap.
 if ready.reason == "DryRun" then
   return verdict("Suspended", ready)
 end

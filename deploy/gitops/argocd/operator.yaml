@@ -13,9 +13,9 @@ spec:
     path: deploy/chart
     helm:
       valuesObject:
-        # Your values.yaml of docs/start.md.
+        # Replace these values with your values.yaml from docs/start.md.
         setup: one-admin
-        # If the operator runs already, keep its id: see docs/run/upgrade.md.
+        # If the operator runs already, keep its cluster id. See docs/run/upgrade.md.
         clusterId: home
         image:
           repository: registry.example.org/lldap-operator

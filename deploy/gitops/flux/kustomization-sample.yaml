@@ -18,10 +18,12 @@ spec:
   # A failed run, such as the first one before the CRDs exist, is repeated soon.
   retryInterval: 30s
   wait: true
-  # Flux takes no new commit while it waits, so a mistyped group delays a lock-out by this long.
-  # Keep it well below LLDAP_DELETION_DELAY_SECONDS.
+  # Flux applies no new commit while it waits for health checks. A mistyped group can therefore
+  # delay a commit that disables an account by this long. Keep the timeout well below
+  # LLDAP_DELETION_DELAY_SECONDS, so that a revert of a deletion arrives in time.
   timeout: 30s
-  # Without these, Flux calls a dry run Ready, and also a user whose group does not exist.
+  # Without these checks, Flux reports an object in dry-run as healthy, and also an LldapUser whose
+  # group does not exist.
   healthCheckExprs:
     - apiVersion: lldap-operator.lukidoescode.com/v1alpha1
       kind: LldapUser

@@ -1,5 +1,5 @@
-# A Grafana dashboard in a ConfigMap, as Grafana's sidecar takes it up; dashboard.json can also be
-# imported by hand.
+# Puts the dashboard into a ConfigMap for Grafana's sidecar. You can also import dashboard.json by
+# hand.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 labels:
@@ -13,7 +13,7 @@ configMapGenerator:
     options:
       disableNameSuffixHash: true
       annotations:
-        # Flux would take the dashboard's own variables for those of postBuild, and fail.
+        # Otherwise Flux's postBuild would try to substitute the dashboard's variables, and fail.
         kustomize.toolkit.fluxcd.io/substitute: disabled
       labels:
         grafana_dashboard: "1"

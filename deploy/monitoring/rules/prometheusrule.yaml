@@ -1,5 +1,6 @@
-# Other controllers have the metrics of client-go and controller-runtime too. `and on (…)` keeps those
-# of this operator's replicas, whatever the job is called; over a range, also of replicas that are gone.
+# Other controllers export metrics with the same client-go and controller-runtime names. The rules
+# use `and on (…)` to select this operator's replicas, whatever the scrape job is called. Where that
+# match uses a time range, it also includes replicas that no longer exist.
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
@@ -102,7 +103,8 @@ spec:
     - name: lldap-operator-access
       rules:
         - alert: LldapOperatorLockOutFails
-          # A standby does not read lldap. Scrape and evaluation may each add a minute.
+          # Ignore standby replicas, because they do not read lldap. Scraping and rule evaluation
+          # may each delay the alert by a minute.
           expr: >-
             max by (namespace) (lldap_operator_pending_lockouts
             unless on (job, instance, pod) leader_election_master_status == 0) > 0
@@ -122,7 +124,8 @@ spec:
             description: They still give access. kubectl lldap deletions lists them.
             runbook: docs/run/runbooks/LldapOperatorDeletionsHeld.md
         - alert: LldapOperatorUndeclaredAdmin
-          # A replica counts 0 until it has read lldap, which would make each restart a rise.
+          # Ignore a replica until it has read lldap. It reports 0 until then, so every restart
+          # would look like an increase.
           expr: >-
             max by (namespace) (lldap_operator_undeclared_privileged_accounts
             and on (job, instance, pod) lldap_operator_mirror_age_seconds >= 0)
@@ -165,8 +168,8 @@ spec:
             description: More than LLDAP_MAX_DELETIONS_PER_MINUTE. Is this intended?
             runbook: docs/run/runbooks/LldapOperatorDeletionsWaiting.md
         - alert: LldapOperatorLeftInLldap
-          # A kind and reason get their series with the first such object, which no increase shows.
-          # An object with a Conflict never owned what stays.
+          # A new series starts above zero, which increase() misses, so the second half finds new
+          # series. Conflict is excluded, because such an object never owned the account or group.
           expr: >-
             sum by (namespace, kind, reason) (increase(lldap_operator_left_in_lldap_total{reason!="Conflict"}[1h])) > 0
             or sum by (namespace, kind, reason)
@@ -218,7 +221,7 @@ spec:
             description: Calls time out after seconds, so the worker hangs.
             runbook: docs/run/runbooks/LldapOperatorWorkerStuck.md
         - alert: LldapOperatorQueueGrows
-          # A standby fills its queues and never empties them.
+          # Ignore standby replicas, because they fill their queues and never process them.
           expr: >-
             sum by (namespace, pod, controller) (workqueue_depth
             and on (job, instance, pod) lldap_operator_build_info
@@ -233,7 +236,7 @@ spec:
             description: Many objects changed at once, or lldap is slow.
             runbook: docs/run/runbooks/LldapOperatorQueueGrows.md
         - alert: LldapOperatorApiServerErrors
-          # 404 and 409 are part of the work: an object that is gone, a version that is old.
+          # Ignore 404 and 409, which are normal for deleted objects and outdated resource versions.
           expr: >-
             sum by (namespace, pod) (rate(rest_client_requests_total{code=~"401|403|5..|<error>"}[10m])
             and on (job, instance, pod) last_over_time(lldap_operator_build_info[10m]))

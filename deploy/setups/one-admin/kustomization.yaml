@@ -12,5 +12,6 @@ configMapGenerator:
     literals:
       # A person who was deleted in the web UI stays deleted.
       - LLDAP_RECREATE_DELETED_ACCOUNTS=false
-      # Three deletions within the delay, or that of the last admin, wait for a confirmation.
+      # Wait for a confirmation if three users or three groups are deleted within the deletion
+      # delay, or if the last admin is deleted.
       - LLDAP_MASS_DELETION_THRESHOLD=3

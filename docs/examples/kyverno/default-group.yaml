@@ -12,7 +12,7 @@ spec:
     # which empties the group. The owner reference below deletes a membership with its user.
     synchronize:
       enabled: false
-  # A plain update would take the operator's finalizer off the membership.
+  # Without server-side apply, Kyverno would remove the operator's finalizer from the membership.
   useServerSideApply: true
   matchConstraints:
     namespaceSelector:

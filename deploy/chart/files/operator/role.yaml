@@ -4,7 +4,7 @@ metadata:
   name: lldap-operator
   namespace: lldap-operator
 rules:
-  # Leader election. A create cannot be limited to a name. The name is lldap-operator-INSTANCE.
+  # Leader election uses the Lease lldap-operator-INSTANCE. RBAC cannot limit `create` to a name.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [create]
@@ -12,11 +12,12 @@ rules:
     resources: [leases]
     resourceNames: [lldap-operator-default]
     verbs: [get, update]
-  # The objects of lldap's built-in groups live here.
+  # The operator creates the LldapGroups for lldap's built-in groups in this namespace.
   - apiGroups: [lldap-operator.lukidoescode.com]
     resources: [lldapgroups]
     verbs: [create]
-  # Read before each deletion in lldap. In a Role this means its own namespace, whatever its name.
+  # Before a deletion in lldap, the operator checks that its own namespace is not being deleted. In
+  # a Role, this rule covers only the Role's namespace.
   - apiGroups: [""]
     resources: [namespaces]
     verbs: [get]

@@ -1,7 +1,7 @@
-# An LldapGroup with the built-in annotation shows a group that lldap itself brings.
-# Only operators write that annotation, and the spec of an object that has it, but for exactMembers
-# and allowedNamespaces.
-# An operator is who may `operate` the kind in the namespace, a verb of the operators' Roles.
+# An LldapGroup with the built-in annotation represents a built-in group, such as lldap_admin. Only
+# an operator may write that annotation or such an object's spec, except for exactMembers and
+# allowedNamespaces. A caller counts as an operator if it has the RBAC verb `operate` for the kind
+# in the namespace.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -30,7 +30,7 @@ spec:
       expression: >-
         authorizer.group('lldap-operator.lukidoescode.com').resource(request.resource.resource)
         .namespace(request.namespace).check('operate').allowed()
-    # dyn: the type checker would not go through the fields of a typed object.
+    # dyn() is needed, because CEL's type checker rejects iterating over a typed object's fields.
     - name: spec
       expression: dyn(object).spec
     - name: specBefore

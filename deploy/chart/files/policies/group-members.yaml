@@ -1,6 +1,6 @@
-# includeGroups and allowedNamespaces of an LldapGroup let people into the group, as
-# LldapMemberships do. So only who may create LldapMemberships in the namespace writes these fields.
-# This holds for a group that is being deleted too: it may stay in lldap, with its members.
+# Writing includeGroups or allowedNamespaces of an LldapGroup requires the permission to create
+# LldapMemberships in the namespace, because these fields also let users into the group. This
+# includes an LldapGroup that is being deleted, because its group and members may stay in lldap.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

@@ -1,6 +1,6 @@
-# The instance label says which lldap, and so which operator, an object belongs to. Without it that
-# is the instance default. A CRD's own rules cannot see labels, so a policy keeps it: right on
-# create, and the same as soon as an operator serves the object, which its finalizer shows.
+# The instance label selects the operator, and so the lldap, that an object belongs to. Without the
+# label, the instance is `default`. This policy requires a valid instance name, and forbids changing
+# it once an operator has added its finalizer. A CRD's validation rules cannot read labels.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

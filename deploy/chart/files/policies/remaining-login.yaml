@@ -20,7 +20,7 @@ spec:
       expression: >-
         variables.user.?status.?conditions.orValue([]).filter(each, each.type == 'Ready')
         .map(each, each.reason)
-    # Generate is the password policy of applications.
+    # Skip accounts with the password policy Generate, because they belong to applications.
     - name: canLogIn
       expression: >-
         variables.user.spec.?passwordPolicy.orValue('') != 'Generate' &&
@@ -46,7 +46,7 @@ spec:
       messageExpression: >-
         variables.username + ' can still log in, and the deletion waits until you remove the ' +
         'annotation lldap-operator.lukidoescode.com/' + variables.waitsFor
-    # A username that a shell would interpret stays out of the command.
+    # Put the username into the suggested command only if it is safe to paste into a shell.
     - expression: >-
         !variables.canLogIn || !variables.isRetained ||
         variables.user.spec.?disabled.orValue(false) == true

@@ -1,7 +1,7 @@
-# The status says what the operator did and is what it reads after a restart: only operators
-# write it. Conditions of other types than the operator's are everybody's who may write /status.
-# This holds for objects that are being deleted too: their status decides what is deleted.
-# An operator is who may `operate` the kind in the namespace, a verb of the operators' Roles.
+# Only an operator may write the status, because it relies on the status after a restart. Other
+# callers may write conditions of types that the operator does not use. The policy also covers
+# objects that are being deleted, because their status affects what is deleted in lldap. A caller
+# counts as an operator if it has the RBAC verb `operate` for the kind in the namespace.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -20,7 +20,7 @@ spec:
           - lldapattributeschemas/status
         scope: Namespaced
   variables:
-    # dyn: the type checker would not go through the fields of a typed object.
+    # dyn() is needed, because CEL's type checker rejects iterating over a typed object's fields.
     - name: status
       expression: dyn(object).?status.orValue({})
     - name: before

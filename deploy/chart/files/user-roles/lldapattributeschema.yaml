@@ -1,5 +1,5 @@
-# An attribute is there for every account of lldap, so it takes this role to write one: it is part
-# of neither admin nor edit. Bind it to whom you trust with lldap as a whole.
+# A custom attribute applies to all of lldap, so the roles admin and edit cannot write an
+# LldapAttributeSchema. Bind this role only to people whom you trust with the whole directory.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -7,7 +7,8 @@ metadata:
     app.kubernetes.io/name: lldap-operator
 spec:
   clusterIP: None
-  publishNotReadyAddresses: true # a replica that is not ready is the one to look at
+  # Also scrape replicas that are not ready, because their metrics help to find the cause.
+  publishNotReadyAddresses: true
   selector:
     app.kubernetes.io/name: lldap-operator
   ports:
