@@ -71,4 +71,5 @@ def publish(place):
         image = f"{tagged}@{json.loads(found)['Digest']}"
         assert f"image: {image}\n" in (ROOT / "dist" / "install.yaml").read_text()
         run("sh", "-ec", "cd dist && sha256sum --check SHA256SUMS")
+        assert "  generated-passwords.yaml\n" in (ROOT / "dist" / "SHA256SUMS").read_text()
         yield image
