@@ -53,7 +53,11 @@ class SetFirst:
 
 @dataclass(frozen=True, slots=True)
 class CheckGenerated:
-    """The action that verifies the GenerateOnce password, and deletes its Secret if it fails."""
+    """The action that verifies the password in the Secret of the policy GenerateOnce.
+
+    A password that no longer works is deleted with its Secret, unless the cause is a change of
+    lldap's private key.
+    """
 
 
 @dataclass(frozen=True, slots=True)

@@ -32,12 +32,12 @@ def inherited_lock_out(
 
     For example, a command sets spec.disabled on the LldapUser bob. The cluster is then rebuilt from
     a manifest that lacks the field. The password record in lldap still names the earlier LldapUser,
-    so bob stays disabled until the new LldapUser sets spec.disabled itself. The password record
+    so bob stays disabled until the new LldapUser sets spec.disabled to false. The password record
     counts only while the account has the placeholder e-mail address of a lock-out.
 
     status.disabledBy holds a copy of the uid, because a person who is still logged in to lldap can
     remove the password record. A caller that writes to lldap passes `is_signed`, which says whether
-    the status has a valid signature. Callers that only report trust the copy without that check.
+    the status has a valid signature. Other callers, such as `doctor`, skip that check.
     """
     if user.spec.get("disabled") is not None:
         return ""

@@ -43,11 +43,11 @@ class LoginFacts:
     policy: PasswordPolicy
     is_disabled: bool = False
     disabled_by: str = ""
-    """The uid of the LldapUser to record as the cause of the lock-out. Empty means no cause."""
+    """The uid of the LldapUser to record as the cause of the lock-out, or empty to record none."""
     reset_value: str | None = None
     """The value of the annotation reset-password-at, or None if the LldapUser lacks it."""
     is_new_spec: bool = False
-    """Whether no reconcile has acted on this generation of the object."""
+    """Whether no reconcile has acted on the LldapUser's current metadata.generation yet."""
     is_full_reconcile: bool = False
     """Whether the annotation reconcile-at has a new value."""
     now: int = 0
@@ -73,7 +73,10 @@ class LoginFacts:
     is_secret_renamed: bool = False
     """Whether the generated Secret's name in the status differs from the name in the spec."""
     is_secret_foreign: bool = False
-    """Whether the spec names a Secret that was not generated for this account."""
+    """Whether the spec names an existing Secret that was not generated for this account.
+
+    It is false if the policy generates no Secret.
+    """
     is_secret_checked: bool = True
     """Whether the generated Secret was compared with the settings since the operator started.
 
@@ -84,7 +87,10 @@ class LoginFacts:
 
     @classmethod
     def without_object(cls, user: User) -> "LoginFacts":
-        """Return the facts about an account that is to be locked out and has no LldapUser."""
+        """Return the facts for locking an account out, using only the account's state in lldap.
+
+        For example, an account in the recycle bin has no LldapUser to supply the other facts.
+        """
         record = read_record(user)
         return cls(
             uid="",
@@ -139,7 +145,7 @@ class LoginFacts:
 
     @property
     def key(self) -> str | None:
-        """The fingerprint of lldap's private key when the password was set, or None if unknown."""
+        """The fingerprint of the lldap private key that the password needs, or None if unknown."""
         return (self.record and self.record.key) or as_word(self.status.server_key)
 
     @property
@@ -154,7 +160,10 @@ class LoginFacts:
 
     @cached_property
     def date(self) -> str:
-        """The time of the last password change, or of the account's creation before lldap 0.6.3."""
+        """The time of the last password change.
+
+        lldap before 0.6.3 does not report that time, so the account's creation time is used there.
+        """
         return password_date(self.user)
 
     def has_date(self, noted: str | None) -> bool:
@@ -248,8 +257,8 @@ class LoginFacts:
 
         A value does not count as new if the LldapUser already had it when it first found its
         account, because the LldapUser may have been restored from a backup or may be adopting the
-        account. An account that is known to have no password needs no reset either, because its
-        first password counts as the reset.
+        account. No reset is needed either if lldap's password date confirms the stage NONE or DUE,
+        because the account's first password then counts as the reset.
         """
         value, status = self.reset_value, self.status
         if not value or status.state is None or value == status.reset_at:
@@ -286,7 +295,7 @@ class LoginFacts:
     def is_reset_undone(self) -> bool:
         """Whether the status shows a completed reset that is missing from the password record.
 
-        That happens when lldap's database is restored from a backup that is older than the reset.
+        For example, lldap's database was restored from a backup that is older than the reset.
         """
         done = self.status.done_reset
         return done is not None and not (self.record and done in self.record.resets)

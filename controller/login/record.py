@@ -48,7 +48,7 @@ class Stage(enum.StrEnum):
     FIRST = "first"
     """The operator has set and verified the first password."""
     OWN = "own"
-    """The person has set their own password."""
+    """The password was changed outside the operator, usually by the person who uses the account."""
     UNKNOWN = "unknown"
     """The operator cannot tell whether the person has set a password."""
     MANAGED = "managed"
@@ -93,11 +93,12 @@ class PasswordRecord:
 
     stage: Stage
     by: str = ""
-    """The uid of the LldapUser that created the account or replaced its password."""
+    """The uid of the LldapUser that created the account, or last set or verified its password."""
     date: str = ""
     """The time of the last password change that lldap reported when the stage was recorded.
 
-    Empty stands for the time at which the account was created.
+    Some stages, such as MANAGED, store no date. `is_outdated` treats an empty date as the time at
+    which the account was created.
     """
     was: str = ""
     """An earlier stage that later decisions need, or empty.
@@ -111,7 +112,7 @@ class PasswordRecord:
     result: ResetResult | None = None
     """The result of the newest value in `resets`, or None if reset-password-at is not set."""
     key: str = ""
-    """The fingerprint of lldap's private key when the password was set, or empty if unknown."""
+    """The fingerprint of the lldap private key that the password needs, or empty if unknown."""
     invalid: str = ""
     """The date of the password that stopped working because lldap's private key changed.
 
@@ -125,13 +126,13 @@ class PasswordRecord:
     since: int = 0
     """The Unix time on the operator's clock at which a first password became due, or 0."""
     sessions: str = ""
-    """Why the lock-out could not end the account's sessions, or empty if it ended them.
+    """Why a lock-out could not end the account's sessions, or empty if no failure is recorded.
 
     `mfa` means that lldap demanded a second factor. `replicas` means that the logout may not have
     reached every replica of lldap.
     """
     disabled_by: str = ""
-    """The uid of the LldapUser whose spec.disabled caused the lock-out, or empty if unknown."""
+    """The uid of the LldapUser whose spec.disabled caused the lock-out, if that is recorded."""
     is_undated: bool = False
     """Whether the record was written while lldap reported no password dates (before 0.6.3)."""
 
@@ -197,7 +198,10 @@ def reset_digest(value: str) -> str:
 
 
 def password_date(user: User) -> str:
-    """Return when the password was last changed, or the creation date before lldap 0.6.3."""
+    """Return the time of the last password change.
+
+    lldap before 0.6.3 does not report that time, so the account's creation time is used there.
+    """
     return user.password_modified_date or user.creation_date
 
 
@@ -220,7 +224,7 @@ def is_same_date(noted: str | None, shown: str) -> bool:
 def has_exact_date(user: User) -> bool:
     """Return whether lldap reports the last password change with a fraction of a second.
 
-    Only then can two password changes be told apart by their dates.
+    Without the fraction, two password changes within the same second have the same date.
     """
     return "." in (user.password_modified_date or "")
 
@@ -243,11 +247,11 @@ def policy_of(user: Resource) -> str:
 
 
 def awaits_new_password(owner: Resource, user: User) -> bool:
-    """Return whether the LldapUser `owner` has adopted the account but not replaced its password.
+    """Return whether the LldapUser `owner` has yet to set or verify the account's password.
 
-    Until the password is replaced, the account's previous holder can still log in, so the account
-    must not be added to any group. This applies only to the policies Manage and Generate, because
-    the other policies are meant to keep a person's password.
+    For example, the LldapUser has just adopted the account. The account's previous holder may still
+    be able to log in, so the account must not be added to any group. This applies only to the
+    policies Manage and Generate, because the other policies are meant to keep a person's password.
     """
     if policy_of(owner) not in ENFORCING:
         return False

@@ -12,7 +12,10 @@ T = TypeVar("T")
 
 
 class _Field(Generic[T]):
-    """A descriptor for one status field. An absent field reads as None, and None removes it."""
+    """A descriptor for one status field. An absent field reads as None.
+
+    Assigning None removes the field.
+    """
 
     def __init__(self, name: str) -> None:
         self.name = name
@@ -41,16 +44,16 @@ class PasswordStatus:
     date = _Field[str]("passwordModifiedDate")
     """The time of the last password change that lldap reported when the password was verified.
 
-    If it is None while `hash` is set, the password must be verified once more. Under InitialOnly,
-    the field also tells older operator releases, which do not read the password record, that the
-    first password was set.
+    If it is None while `hash` is set, the password must be verified once more. The field can also
+    be set without a verification, for example under InitialOnly. It then keeps older operator
+    releases, which do not read the password record, from setting a first password.
     """
     revoked_date = _Field[str]("passwordRevokedDate")
     """The time at which a lock-out replaced the password, or None if no lock-out is confirmed."""
     state = _Field[str]("passwordState")
     """A value of PasswordState, or None until the LldapUser has found or created its account."""
     server_key = _Field[str]("passwordServerKey")
-    """The fingerprint of lldap's private key when the password was set.
+    """The fingerprint of the lldap private key that the password needs.
 
     The password record holds the same value. For an account without a record, this is the only
     copy.
@@ -73,7 +76,7 @@ class PasswordStatus:
     None means that this has not happened.
     """
     binding = _Field[Object]("binding")
-    """A reference `{"name": ...}` to the generated Secret, or None if there is no such Secret."""
+    """A reference `{"name": ...}` to the generated Secret, or None if none is maintained."""
 
     def __init__(self, fields: Object) -> None:
         self.fields = fields

@@ -60,8 +60,8 @@ _WITHOUT_FIRST: Final = frozenset(
 )
 
 # This table maps each transition to the stages in which it is allowed, and to the stage that it
-# leads to. A new account starts at NONE or DUE without a transition. If lldap turns out not to have
-# stored a first password, the record goes from SETTING back to its previous value, also without a
+# leads to. A new account starts at NONE or DUE without a transition. If lldap before 0.6.3 fails
+# to store a first password, the record goes from SETTING back to its previous value, also without a
 # transition.
 TRANSITIONS: Final[dict[Transition, tuple[frozenset[Stage | None], Stage]]] = {
     Transition.BEGIN_RESET: (_ANY, Stage.RESET),

@@ -126,9 +126,10 @@ def describe_obstacles(facts: LoginFacts) -> str:
 
 
 def why_not_set(facts: LoginFacts) -> str:
-    """Return a Warning's text if a new spec requests a first password that is not set, or else "".
+    """Return a Warning's text on why the operator sets no first password, or "" for no Warning.
 
-    The operator sets no first password if the person may already have chosen a password.
+    For example, the policy has just changed to InitialOnly, but the person may already have chosen
+    a password.
     """
     if not (facts.sets_once and facts.is_new_spec):
         return ""

@@ -9,7 +9,7 @@ from controller.reconcilers.common.changes import Change
 
 @dataclass(frozen=True, slots=True)
 class ChangeLock(Change):
-    """A planned change that locks the account out or enables it."""
+    """A planned change that locks the account out, enables it, or records that it is enabled."""
 
     action: LockAction
 

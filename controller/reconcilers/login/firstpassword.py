@@ -1,8 +1,8 @@
 """Sets an account's first password under the policies InitialOnly and GenerateOnce.
 
-The password record in lldap goes from the stage DUE or RESET through SETTING to FIRST. SETTING is
-written before the password is sent, and FIRST after the password is verified. So the next reconcile
-can resume after a crash at any point.
+The password record in lldap goes from a stage such as DUE or RESET through SETTING to FIRST.
+SETTING is written before the password is sent, and FIRST after the password is verified. So the
+next reconcile can detect an attempt that a crash interrupted.
 """
 
 from contextlib import suppress

@@ -154,8 +154,9 @@ class LockOuts:
     def _lock_out(self, user: User, record: PasswordRecord, *, by: str) -> bool:
         """Replace the e-mail address and password, and return whether the lock-out is confirmed.
 
-        The LldapUser uid `by` goes into the password record only in the final write. That field
-        tells the LldapUser that the password of a previous holder no longer works.
+        `by` is the uid of an LldapUser. It is stored in the password record only once the lock-out
+        is confirmed, because `awaits_new_password` concludes from that uid that the password of the
+        account's previous holder no longer works.
         """
         waiting = self._unconfirmed.get(user.uuid)
         if waiting is not None and self.clock.monotonic() < waiting.confirm_at:

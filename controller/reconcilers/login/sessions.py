@@ -106,8 +106,11 @@ class Sessions:
     def end_after_leaving(self, view: CacheView, account: Account, groups: list[Group]) -> bool:
         """Try to end the sessions of an account that has left groups with privileges in lldap.
 
-        Return False if the operator does not know the account's password, so that the logout is
-        still due. Otherwise return True. A Warning is sent if any sessions stay open.
+        The logout needs a working password. The password of a disabled account may be replaced for
+        that purpose. Otherwise the password in the LldapUser's Secret is tried.
+
+        Return False if the operator has no working password, so that the logout is still due.
+        Otherwise return True. A Warning is sent if any sessions stay open.
         """
         user, owner = account.user, account.active_owner
         told = account.owner or view.subject
