@@ -90,7 +90,10 @@ class ObjectClient:
         return list(self.iter_objects(kind, namespace, selector))
 
     def iter_objects(self, kind: str, namespace: str, selector: str = "") -> Iterator[Object]:
-        """Yield the objects of one kind in a namespace, with one page in memory at a time."""
+        """Yield the objects of one kind in a namespace, with one page in memory at a time.
+
+        An empty `namespace` means all namespaces.
+        """
         query = {"limit": str(PAGE_SIZE)} | ({"labelSelector": selector} if selector else {})
         while True:
             answer = self._rest.get(self.path(kind, namespace), query=list(query.items()))

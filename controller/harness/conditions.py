@@ -103,7 +103,7 @@ def ready_of(status: Object) -> Condition:
 
 
 def timestamp(when: datetime.datetime) -> str:
-    """Format a time in whole seconds and UTC, as the API server does."""
+    """Format a UTC time in whole seconds, as the API server does."""
     return when.strftime("%Y-%m-%dT%H:%M:%SZ")
 
 

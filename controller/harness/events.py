@@ -23,7 +23,10 @@ MAX_UNSENT: Final = 3000
 """The most events that can wait to be sent. When the queue is full, the oldest is dropped."""
 
 REPEAT_SECONDS: Final = 600.0
-"""The minimum time before the same warning about the same object is logged again."""
+"""How long a repetition of the same warning about the same object is kept out of the log.
+
+A Normal event about the object ends this period early.
+"""
 
 MAX_WARNED: Final = 20_000
 """The most objects whose recent warnings are remembered, to avoid logging a warning twice."""
@@ -120,7 +123,8 @@ class EventRecorder:
 
     An event that the API server rejects is dropped. A repeated event increases `series.count` of
     the existing Event. Without the permission to patch events, a repetition is created as a new
-    Event instead, and a Warning is then repeated at most every REPEAT_SECONDS.
+    Event instead. A repeated Warning then gets a new Event only when it is also logged again (see
+    REPEAT_SECONDS).
 
     `normal`, `warning` and `record` are thread-safe, and make no request themselves. Call `step`
     and `flush` from one thread at a time.
@@ -152,7 +156,7 @@ class EventRecorder:
         self._count = count
         # Each entry holds the time at which an event was queued, and the event.
         self._unsent: deque[tuple[float, Object]] = deque()
-        # This lock guards the attributes below it.
+        # This lock guards `_warned`, `_series` and `_due`.
         self._lock = threading.Lock()
         # For each object's uid, this maps the note of a warning to the time when it was logged.
         self._warned: OrderedDict[str, OrderedDict[str, float]] = OrderedDict()
@@ -171,7 +175,10 @@ class EventRecorder:
         self.record(resource, "Warning", reason, note)
 
     def record(self, resource: Resource, kind: EventType, reason: str, note: str) -> None:
-        """Queue an event and log it. A warning that was logged recently is not logged again."""
+        """Queue an event, or count it as a repetition of an earlier event, and log it.
+
+        A warning that was logged recently is not logged again.
+        """
         now, event = self._clock.monotonic(), self._event(resource, kind, reason, note)
         with self._lock:
             is_news = self._is_news_locked(resource.uid, kind, note, now)
@@ -193,7 +200,7 @@ class EventRecorder:
         return 1 / EVENTS_A_SECOND if answered else PAUSE_SECONDS
 
     def flush(self, seconds: float) -> None:
-        """Send the pending events and counts at shutdown, for at most `seconds`.
+        """Send the pending events and counts at shutdown, starting no request after `seconds`.
 
         Sending stops early if the API server does not respond, or responds with HTTP 429.
         """
@@ -220,9 +227,10 @@ class EventRecorder:
         return is_news
 
     def _count_up_locked(self, event: Object, now: float, *, is_news: bool) -> bool:
-        """Count the event as a repetition of an earlier one, and return whether that was possible.
+        """Add the event to the count of an identical recent event. Return whether it was added.
 
-        If it was not possible and `is_news` is set, the event starts a new series.
+        An event that was not added starts a new series if `is_news` is true, which means that the
+        event is also being logged.
         """
         key = (event["regarding"]["uid"], event["type"], event["reason"], event["note"])
         series = self._series.pop(key, None)

@@ -30,7 +30,7 @@ class ObservedGenPolicy(enum.Enum):
     """When `status.observedGeneration` is set to the generation that was reconciled."""
 
     ON_ALL_SUCCESS = enum.auto()
-    """After each reconcile without an error, even if the object is still progressing."""
+    """After `converge` or a dry run has returned, even if the object is still progressing."""
     ON_CONVERGED_ONLY = enum.auto()
     ON_EVERY_PASS = enum.auto()
     """After failed reconciles too.
@@ -44,8 +44,8 @@ class ConditionStyle:
     """The condition types that the harness sets in addition to Ready. An empty type is not set.
 
     The condition named by `emit_progressing` is True while the handler reports unfinished work. The
-    condition named by `emit_degraded` is True during a terminal failure. At other times these
-    conditions are removed.
+    condition named by `emit_degraded` is True during a terminal failure. Each condition is removed
+    when a reconcile reports another result. A pause leaves both conditions as they are.
     """
 
     emit_progressing: str
@@ -115,8 +115,9 @@ class HarnessConfig(Generic[C]):
     uninstalling: Callable[[Resource], bool] = lambda _resource: False
     """Returns whether the operator is being uninstalled.
 
-    Dry-run normally blocks a deletion that would change the external state. During an uninstall,
-    the finalizer is removed instead and the external state is kept.
+    This matters only for a deleted object that is in dry-run. Such an object normally keeps its
+    finalizer if the deletion would change the external state. During an uninstall, the finalizer is
+    removed and the external state is kept.
     """
     requeue_on_finalizer_add: bool = False
     unwanted_finalizers: Callable[[Resource], Collection[str]] = lambda _resource: ()

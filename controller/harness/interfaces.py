@@ -17,8 +17,8 @@ class Handler(Protocol[C_contra]):
     crash. They are never called from two threads at once for the same object.
 
     A method reports a failure by raising ReasonedError, or an error that `HarnessConfig.explain`
-    knows. It may change `resource.status`, except for the Ready condition. The harness writes those
-    changes even if the method fails.
+    knows. It may change `resource.status`, but should leave the Ready condition to the harness. The
+    harness writes those changes together with Ready, also when Ready reports a failure.
     """
 
     @property
@@ -26,7 +26,9 @@ class Handler(Protocol[C_contra]):
         """The name of the finalizer, or "" if deleting an object needs no cleanup."""
 
     def converge(self, resource: Resource, client: C_contra, /) -> Outcome:
-        """Make the external state match the spec. The harness has already added the finalizer.
+        """Make the external state match the spec.
+
+        The harness has already added the finalizer, if the object needs one.
 
         Return `converged(...)` only after verifying the external state. Otherwise return
         `progressing(...)`.
@@ -81,9 +83,10 @@ class CleanupHandler(Protocol):
     """A handler that removes the Kubernetes objects that it created, under any deletion policy."""
 
     def cleanup(self, resource: Resource) -> None:
-        """Clean up just before the finalizer of a deleted object is removed, even in dry-run.
+        """Clean up as the last step of a deletion, before the harness removes the finalizer.
 
-        If this raises, the finalizer stays.
+        This also runs for an object in dry-run, unless the dry run blocks the deletion. If this
+        method raises, the finalizer stays.
         """
 
 

@@ -195,7 +195,8 @@ class Harness(Generic[C]):
     def _release(self, resource: Resource, handler: Handler[C], instances: Instances) -> Result:
         """Release the object to the operator instance that it is now assigned to.
 
-        The external state is kept. This instance's finalizer and status are removed.
+        The external state is kept. This instance's finalizer and status are removed. An object that
+        is paused or in dry-run is not released.
         """
         if self._is_paused(resource) or self._in_dry_run(resource):
             return DONE
@@ -225,7 +226,7 @@ class Harness(Generic[C]):
         if self._is_paused(resource):
             return self._report.paused(resource)
         # Wait for the first read of the external system, which may show that this instance already
-        # owns the object.
+        # owns the object's external state.
         if self._defer_until_synced(resource):
             return DONE
         if not resource.deleting:
@@ -283,7 +284,7 @@ class Harness(Generic[C]):
         return self._report.hold(resource, reason, message)
 
     def refuse(self, resource: Resource, error: Exception, *, told: bool = True) -> Result:
-        """Set Ready to False because of `error`. If `told` is true, also record a Warning event."""
+        """Report `error` like a handler's failure. `told=False` suppresses its Warning event."""
         return self._report.failure(resource, error, event=told)
 
 

@@ -44,7 +44,7 @@ class Reporter:
     """Sets the Ready condition and writes the status at the end of a reconcile.
 
     A handler that writes the status earlier in the reconcile may set Ready too, but never to True.
-    If the status write fails, the failure is reported in an event and the Result requests a retry.
+    If the API server fails to store the status, `failure_event` handles that error.
 
     The caller must not report on the same object in two threads at once.
     """
@@ -157,7 +157,10 @@ class Reporter:
         return replace(self.failure_event(resource, unwritten), error=error)
 
     def failure_event(self, resource: Resource, error: Exception) -> Result:
-        """Report a failure in an event instead of the status, and return when to retry."""
+        """Report a failure in an event instead of the status, and return when to retry.
+
+        No event is recorded for StaleObject, or for an error that `HarnessConfig.passing` accepts.
+        """
         if isinstance(error, StaleObject):
             return LATER
         if self._config.passing(resource, error):

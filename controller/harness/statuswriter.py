@@ -69,7 +69,7 @@ class StatusWriter:
         return StatusWriter(self._kube, tell_both)
 
     def persist(self, resource: Resource) -> bool:
-        """Write `resource.status` if it differs from the stored status. Return whether it did.
+        """Write `resource.status` if it has changed, and return whether a write was needed.
 
         After a conflict, the object is read again and the write is retried once, unless the spec
         has changed. Raises ObjectGone, StaleObject and the errors of the REST client.

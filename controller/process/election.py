@@ -363,9 +363,9 @@ class LeaderElector:
         record = lease.record if lease else None
         if not self._is_free(record):
             return
-        # Requests of the previous leader may still be in flight, so the new leader waits for one
-        # request timeout before it writes. That is unnecessary if the Lease was released, or if
-        # there has never been a leader.
+        # Requests of the previous leader may still be in flight, so the new leader waits for the
+        # timeout of one write (`Times.call`) before it starts to work. That is unnecessary if the
+        # Lease was released, or if there has never been a leader.
         alone = record.released if record else self._other is None and self._is_first()
         sent_at = self._clock.monotonic()
         self._write(lease, self._times.request)

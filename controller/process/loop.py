@@ -17,7 +17,7 @@ FOREVER: Final = math.inf
 class Loop:
     """A thread that calls `step()` repeatedly. Each step returns the seconds until the next one.
 
-    No step begins after `stop()` has returned, but a running step is not interrupted. Use `on_stop`
+    `stop()` ends the loop, but does not interrupt a step that is already under way. Use `on_stop`
     to unblock that step, for example by closing a stream or shutting down a queue. If `wake()` is
     called during a step, the next step follows at once. An exception from `step()` ends the thread,
     and is logged and stored in `error`.

@@ -19,7 +19,10 @@ STOP_SECONDS = 4.5
 The process must exit within 5 seconds of a signal, so this leaves a margin for a busy machine.
 """
 GRACE_SECONDS = 3.2
-"""How long running reconciles may continue at shutdown before their connections are closed."""
+"""How long running reconciles may continue at shutdown before their connections are closed.
+
+If the Lease was lost, the connections are closed without this wait.
+"""
 JOIN_SECONDS = 0.5
 """The part of STOP_SECONDS that is reserved for joining the remaining threads."""
 FLUSH_SECONDS = 1.0
