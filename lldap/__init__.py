@@ -5,8 +5,8 @@ transport, the credentials and the metrics. There are three main classes:
 
 - `Session` shares one login among all threads, and gives each call a deadline.
 - `Client` has methods for lldap's GraphQL queries and mutations. Start with `operations.py`.
-- `Mirror` is the in-memory copy of lldap. It holds the last full read, plus the writes that lldap
-  has confirmed since then.
+- `Mirror` is the in-memory copy of lldap. It holds the last full read, updated with later
+  confirmed writes and reads of single entries.
 
 For example, `Client.add_user_to_group("alice", 7)` sends a mutation through the `Session`, which
 logs in first if necessary. If lldap confirms the write, the caller stores the membership with

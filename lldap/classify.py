@@ -32,7 +32,8 @@ class Asked:
     """Describes a request to lldap, so that its errors can be classified.
 
     `operation` is the GraphQL field or the URL path. The other fields name the user, group or
-    attribute that the request refers to, and are None if it refers to none.
+    attribute that the request is about, if any. If lldap reports that an entry does not exist,
+    the entry's name or id is compared with these fields.
     """
 
     operation: str
@@ -191,9 +192,10 @@ def _invalid_value(_: Asked, found: re.Match[str]) -> errors.LldapError:
 
 
 _SPEAKING = (200, 400, 500)
-"""The HTTP statuses whose responses can contain an error text from lldap.
+"""The HTTP statuses for which the error text is matched against the patterns in `TEXTS`.
 
-GraphQL errors usually come with 200. Errors from the /auth endpoints come with 400 or 500.
+GraphQL errors usually come with 200. The /auth endpoints respond with 400 to an invalid request,
+and with 500 to a database error. Their 401 and 404 are classified by the status, not by the text.
 """
 
 _AUTHENTICATION = b"`?Authentication (?:protocol )?error"

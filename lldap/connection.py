@@ -1,7 +1,7 @@
 """An adapter for the requests library that enforces one deadline for a whole HTTP call.
 
-The timeouts of requests apply to each socket operation separately, so they do not limit a call. The
-adapter also runs a callback right before it sends the first byte, which can cancel the call.
+The library's own timeouts apply to each socket operation separately, so they do not limit a call.
+The adapter also runs a callback right before it sends the first byte, which can cancel the call.
 """
 
 import math
@@ -53,7 +53,8 @@ class Call:
 
     deadline: Deadline
     before_send: Callable[[float], None] | None
-    # The exception that `before_send` raised. It is saved here because requests would wrap it.
+    # The exception that `before_send` raised. It is saved here because the requests library would
+    # wrap it in another exception.
     stopped: Exception | None = None
     sent: bool = False
     reused: bool = False
@@ -69,7 +70,7 @@ class Call:
 CALL: ContextVar[Call] = ContextVar("call")
 """The HTTP call that the current thread is making.
 
-It is a context variable because requests cannot pass extra arguments to a connection.
+It is a context variable because the requests library cannot pass extra arguments to a connection.
 """
 
 
@@ -98,7 +99,10 @@ class Adapter(HTTPAdapter):
         return self._pool
 
     def request_url(self, request: PreparedRequest, *_: object, **__: object) -> str:
-        """Return the path. There is no proxy, so the URL need not be parsed for each call."""
+        """Return the path for the HTTP request line, without parsing the URL for each call.
+
+        Only a forward proxy would need the full URL, and this adapter never uses such a proxy.
+        """
         return (request.url or "").removeprefix(self._origin)
 
     def build_response(self, req: PreparedRequest, resp: BaseHTTPResponse) -> Response:
@@ -108,7 +112,7 @@ class Adapter(HTTPAdapter):
         return response
 
     def cert_verify(self, *_: object, **__: object) -> None:
-        """Skip the TLS setup of requests, which would use certifi's CAs.
+        """Skip the TLS setup of the requests library, which would use certifi's CAs.
 
         `_Connection` verifies the certificate against the configured CA file or the system's CAs.
         """

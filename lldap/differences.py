@@ -43,7 +43,7 @@ class Differences:
         return bool(self.users or self.groups or self.edges or self.attributes)
 
     def add(self, before: Snapshot, after: Snapshot) -> None:
-        """Record every difference between two snapshots of lldap."""
+        """Record the differences between two snapshots of lldap, ignoring `modified_date`."""
         users, groups = _compare(before.users, after.users), _compare(before.groups, after.groups)
         self.users.update({key: each for key, each in users.items() if not is_same(*each)})
         self.groups.update({key: each for key, each in groups.items() if not is_same(*each)})

@@ -82,7 +82,7 @@ class Transient(LldapError):
 
 
 class Unclassified(LldapError):
-    """lldap reported an error that `lldap.classify` does not recognize.
+    """lldap reported an error that `lldap.classify` does not recognize, or a logout failed.
 
     Do not conclude that an entry is missing or that the failure is permanent. Read the entry again
     and retry.
@@ -114,7 +114,11 @@ class SecondFactorRequired(LoginRefused):
 
 
 class Forbidden(LldapError):
-    """The operator's account lacks the privileges for this request. A new login does not help."""
+    """The operator's account lacks the privileges for this request.
+
+    lldap stores the account's groups in the token at login. So after the account has been given the
+    privileges, the error can continue until the next login (`Session.renew`).
+    """
 
 
 class NotAdmin(Forbidden):

@@ -80,8 +80,9 @@ class Client:
     def read_directory(self, known: Iterable[str] = ()) -> Directory:
         """Read all users and groups with their attribute values, and the schema.
 
-        This takes one request, unless there are many photos or very many users. If a list ends in
-        entries without attributes, another request checks that lldap did not drop the attributes.
+        One request is usually enough for a small directory. More are sent, for example, if there
+        are many photos or very many users, for the first read with `ids_first`, or if lldap may
+        have dropped attributes from a list (see `lldap.lists`).
 
         `known` holds the ids of users that probably exist. They allow reading in pages, which is
         much faster for a large directory.

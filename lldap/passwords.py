@@ -3,7 +3,8 @@
 To register a password means to set it. A proof is the first step of a login, which shows whether a
 password is correct without creating a session. lldap speaks OPAQUE 0.7 or 4.0, and accepts a
 registration in the wrong version without an error, although the user then cannot log in. The server
-can also be upgraded at any moment, so its version is checked again after each operation.
+can also be upgraded at any moment, so its version is checked again after a password has been set or
+verified.
 
 - `Passwords.set_password` returns only after verifying that the user can log in.
 - `Passwords.has_password` verifies a password without changing the account.

@@ -114,7 +114,7 @@ class Session:
     """Sends requests with the operator's token, and logs in when necessary. It is thread-safe.
 
     - The first call logs in. HTTP 401 means that lldap did not carry out the request, so the
-      request is repeated once with a newer login. A second 401 raises Forbidden.
+      request is repeated once with a newer login. A second 401 from lldap raises Forbidden.
     - Only one login runs at a time, and other threads wait for its result. Each login calls
       `credentials` again. A refused login is retried once if `retry_login()` returns true.
     - A read is repeated once if lldap closes a keep-alive connection without responding, or

@@ -147,7 +147,7 @@ class HttpTransport:
             request.headers["Content-Encoding"] = "gzip"
         if body:
             request.headers["Content-Length"] = str(len(body))
-        # Replace an empty body with None, because requests would send it with chunked encoding.
+        # Replace an empty body with None. Otherwise, the requests library uses chunked encoding.
         request.body = body or None
         return request
 
@@ -170,8 +170,8 @@ def _prepare_url(base_url: str) -> str:
         raise ValueError("the URL of lldap must have no user, no query and no fragment")
     try:
         return (Request("POST", base_url).prepare().url or "").rstrip("/")
-    # The error from requests is also an OSError, which callers would mistake for a problem with the
-    # CA file. Raise a plain ValueError instead.
+    # The error from the requests library is also an OSError, which callers would mistake for a
+    # problem with the CA file. Raise a plain ValueError instead.
     except ValueError:
         raise ValueError("the URL of lldap must have a valid host and port") from None
 
