@@ -116,8 +116,8 @@ class Manager:
     def _start(self) -> bool:
         """Run the start-up phases in order, and return whether the workers were started.
 
-        The start is abandoned if a stop is requested, a thread dies, or reading the cluster's id is
-        forbidden.
+        The start is abandoned if a stop is requested, a thread dies, or the cluster's id proves to
+        be unreadable.
         """
         process, runner = self._process, self._runner
         for server in process.serve(self.liveness(), self.readiness()):

@@ -320,7 +320,7 @@ class Operator:
         """Return the namespaces in WATCH_NAMESPACES that contain no object of this instance.
 
         Such a name may be misspelled. The operator has no permission to check whether the namespace
-        exists.
+        exists. The namespace for the LldapGroups of lldap's built-in groups is left out.
         """
         named = (self.settings.namespaces or frozenset()) - {self.settings.virtual_group_namespace}
         return sorted(named and named.difference(each.namespace for each in self._served()))

@@ -10,8 +10,8 @@ from lldap.names import BUILT_IN_GROUPS, LLDAP_ADMIN, group_key, user_key
 # A group's name is cut to this length in a message, to leave room for the rest of the message.
 SHOWN_NAME_BYTES = 128
 DISABLED_DOMAIN = "@disabled.invalid"
-# How long an object waits before it retries a name whose owner is being deleted or renamed. It has
-# to poll, because no watch event reports that the name has become free in lldap.
+# How long an object waits before it retries a name that will soon be free in lldap, for example
+# because its owner is being deleted. No watch event reports that the name has become free.
 NAME_FREED_SECONDS = 10.0
 
 Entry = User | Group

@@ -31,7 +31,7 @@ FORMER_OWNER_SHAPE: Final = AttributeSchema(
     FORMER_OWNER_ATTRIBUTE, AttributeType.STRING, is_list=True
 )
 # The status field with a copy of the `taken-from` value of `kubernetes-former-owner`. The copy is
-# needed because an lldap admin can remove that attribute.
+# needed because lldap lets people remove that attribute from their own account.
 TAKEN_FROM: Final = "takenFrom"
 _TAKEN_FROM_PREFIX: Final = "taken-from "
 _EMAIL_PREFIX: Final = "email "
@@ -120,9 +120,10 @@ def was_of_namespace(settings: Settings, resource: Resource, former: OwnerAttrib
 def taken_from(settings: Settings, owner: Resource, entry: Entry) -> str | None:
     """Return the namespace from which the account was taken uninvited, or None.
 
-    A namespace of the same name in another cluster counts as another namespace. An invitation for
-    `owner` gives None, and so does a group. A hand-over to a successor does not count as taking the
-    account, but keeps an earlier `taken-from` value.
+    A namespace of the same name in another cluster counts as another namespace, unless
+    LLDAP_DEAD_CLUSTERS lists that cluster. An invitation for `owner` gives None, and so does a
+    group. A hand-over to a successor does not count as taking the account, but keeps an earlier
+    `taken-from` value.
 
     The result is the same before and after `owner` adopts the account. No request is sent.
     """

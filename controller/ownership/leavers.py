@@ -58,7 +58,8 @@ def is_namesake(settings: Settings, mirror: Mirror, user: Resource, entry: Entry
     """Return whether the account has the LldapUser's username but belongs to another person.
 
     That is assumed if the LldapUser's own account was deleted in lldap, and this account has
-    another uuid and another e-mail address. An invitation for the LldapUser overrides this.
+    another uuid and another e-mail address. An invitation for the LldapUser overrides this. The
+    result is also False if the operator may re-create the deleted account (see `former_uuid`).
     """
     owner_attr = parse_owner(entry.attributes)
     return (

@@ -125,15 +125,15 @@ def parse_owner(attributes: Mapping[str, Sequence[str]]) -> OwnerValue | None:
 def owner_uid(attributes: Mapping[str, Sequence[str]]) -> str | None:
     """Return the owning object's uid from an lldap entry's attributes, or None if it has none.
 
-    The in-memory copy of lldap indexes accounts and groups by this uid.
+    The in-memory copy of lldap indexes accounts and groups outside the recycle bin by this uid.
     """
     owner_attr = parse_owner(attributes)
     return owner_attr.uid if isinstance(owner_attr, OwnerAttribute) else None
 
 
-# The definition of `kubernetes-owner` in lldap's schema. Ordinary users cannot edit the attribute,
-# but LDAP searches show it. If an admin removes a value, the operator restores it from the owning
-# object's signed status.
+# The definition of `kubernetes-owner` in lldap's schema. LDAP searches show the attribute. Ordinary
+# users cannot set it, but they can remove it from their own account. The operator restores a
+# removed value from the owning object's signed status.
 SHAPE = AttributeSchema(name=MARK_ATTRIBUTE, attribute_type=AttributeType.STRING)
 
 

@@ -76,7 +76,7 @@ class Ownership:
         """Return whether the object owns the lldap account or group.
 
         Normally the entry's owner attribute decides. If the entry has no current owner, a signed
-        status with the entry's uuid counts too. That covers an attribute that an admin has removed,
+        status with the entry's uuid counts too. That covers an attribute that a person has removed,
         and a restored lldap backup whose attribute names an object that no longer exists.
         """
         if self.is_named_as_owner(resource, entry):
@@ -156,7 +156,7 @@ class Ownership:
         owner_attr = parse_owner(entry.attributes)
         is_others = isinstance(owner_attr, OwnerAttribute) and owner_attr.uid != owner.uid
         # The signed status shows that `owner` owns the account, although the attribute names
-        # another object. The attribute comes from a restored lldap backup, so use the status.
+        # another object, as it can after an lldap backup is restored. So use the status.
         if is_others and self.is_ours(owner, entry):
             return owner.status.get(TAKEN_FROM)
         return taken_from(self._settings, owner, entry)
@@ -205,7 +205,10 @@ class Ownership:
         )
 
     def has_any(self, resource: Resource) -> bool:
-        """Return whether the owner attribute of any cached account or group names this object."""
+        """Return whether the owner attribute of any cached account or group names this object.
+
+        Accounts and groups in the recycle bin do not count.
+        """
         mirror, uid = self._mirror, resource.uid
         found: list[User | Group] = [*mirror.users_by_index(uid), *mirror.groups_by_index(uid)]
         return any(self._names_object(resource, parse_owner(each.attributes)) for each in found)

@@ -9,7 +9,7 @@ from controller.kubernetes.client import Kube
 
 
 class Fact(Protocol):
-    """An account, group or attribute that a reconcile has created in lldap."""
+    """An account, group or attribute that a reconcile has created in lldap, or handed over."""
 
     def is_in_status(self, status: Object) -> bool:
         """Return whether the object's stored status already records this creation."""
@@ -49,8 +49,8 @@ class PendingStatuses:
     has set and may therefore clear. The data is only in memory, so after a restart the operator
     relies on lldap and the stored statuses.
 
-    Only one thread at a time may call the methods for a given object. `server` returns the uuid
-    that identifies this operator's lldap server.
+    The class takes no lock, because only one worker at a time reconciles an object. `server`
+    returns the uuid that identifies this operator's lldap server.
     """
 
     def __init__(self, kube: Kube, server: Callable[[], str | None]) -> None:
@@ -62,7 +62,7 @@ class PendingStatuses:
         self._servers: dict[str, str] = {}
 
     def made(self, resource: Resource, fact: Fact) -> None:
-        """Remember a creation in lldap for the object. Do not call this for an adopted entry."""
+        """Remember that something in lldap was created for the object, or handed over to it."""
         self._made[resource.uid] = fact
 
     def get(self, resource: Resource) -> Fact | None:

@@ -19,6 +19,9 @@ class DeletionRateLimiter:
 
     A `per_minute` of 0 means no limit. A deletion over the limit gets a place in a queue and a time
     at which to retry. Each namespace has its own limit and queue.
+
+    A deletion is identified by its object's uid. For an account or group in the recycle bin, the
+    caller passes a stand-in object whose uid is the uuid in lldap.
     """
 
     def __init__(self, per_minute: int, monotonic: Callable[[], float]) -> None:

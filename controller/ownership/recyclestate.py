@@ -85,7 +85,7 @@ class Remembered(NamedTuple):
 
 
 class Held(NamedTuple):
-    """The lock-out and deletion times that applied before a mass deletion was put on hold."""
+    """The lock-out and deletion times that applied before a deletion was put on hold."""
 
     lock_out_at: datetime.datetime
     delete_at: datetime.datetime
@@ -98,7 +98,7 @@ class RecycleState:
     owner_attr: OwnerAttribute
     """The owner attribute, which names the deleted object."""
     name: str
-    """The user's id, or the name that the group had before it was renamed."""
+    """The username, or the name that the group had when it was moved to the recycle bin."""
     deleted_at: datetime.datetime
     lock_out_at: datetime.datetime
     delete_at: datetime.datetime
@@ -177,7 +177,8 @@ class RecycleState:
     def confirm(self, now: datetime.datetime) -> "RecycleState":
         """Return a copy of the state in which a held deletion goes ahead.
 
-        The lock-out is due now, and the entry's full period in the recycle bin starts from now.
+        The lock-out is due now. The permanent deletion follows after the same interval as was
+        planned before the deletion was held.
         """
         assert self.held is not None
         lock_out_at = now.replace(microsecond=0)

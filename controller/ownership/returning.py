@@ -29,7 +29,7 @@ from controller.ownership.recyclestate import (
 from lldap import Mirror, User
 from lldap.names import email_key
 
-# The maximum length of an e-mail address that SMTP allows.
+# An upper bound for an e-mail address. SMTP allows 64 bytes before the "@" and 255 after it.
 _EMAIL_BYTES = 320
 
 

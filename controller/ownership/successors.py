@@ -67,7 +67,8 @@ class LiveSuccessors:
         """Return `namespace/name` of an object that would take over the owner's entry, or None.
 
         If the owner's annotation names a successor, only that object is checked. Otherwise the
-        owner's namespace is searched. Errors of the REST client are raised.
+        owner's namespace is searched, unless the deletion delay is 0. Errors of the REST client are
+        raised.
         """
         kind, lldap_name = kind_of(owner), name_of(entry)
         if self._transfers.invitation(owner):
@@ -105,7 +106,7 @@ class LiveSuccessors:
         excludes: Excludes,
         overdue_seconds: float,
     ) -> str | None:
-        """Return the key of an object in `namespace` that names `lldap_name`, or None.
+        """Return the key of an object in `namespace` that may take over `lldap_name`, or None.
 
         The deletion became due `overdue_seconds` ago. An earlier list from the API server is reused
         only if it was read after that moment, because an older list could miss a successor.
