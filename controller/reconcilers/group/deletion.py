@@ -83,7 +83,8 @@ class GroupDeletion:
         """Send a Warning event that the group stays in lldap with its members.
 
         The event is sent if the spec sets no deletionPolicy, so that retaining may be a surprise.
-        It is also sent if the spec has includeGroups, which the operator no longer applies.
+        It is also sent if the spec has includeGroups, which the operator no longer applies. A group
+        without members gets no event.
         """
         group, included = self._group_of(resource), included_groups(resource)
         members = self.directory.mirror.members(group.id) if group else ()

@@ -105,7 +105,7 @@ class ExactMembers:
             self._reread(view, resource, group)
 
     def forget(self, uid: str) -> None:
-        """Forget since when the members of the LldapGroup with this uid have been undeclared."""
+        """Drop the times at which the undeclared members of this LldapGroup were first seen."""
         self._seen.pop(uid, None)
 
     def _exempted(self, view: CacheView, resource: Resource, group: Group) -> Iterator[str]:

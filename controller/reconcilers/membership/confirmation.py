@@ -28,8 +28,9 @@ from controller.reconcilers.common.locks import KeyedLocks
 # many members does not cause one list request for each member.
 LIST_SECONDS = 30.0
 
-# Removals with these causes skip the list of LldapMemberships. Another LldapMembership cannot keep
-# a disabled account or a refused namespace in the group, and `ExactMembers` makes its own list.
+# For removals with these causes, the LldapMemberships are not listed from the API server. A new
+# LldapMembership would not keep the member if the account is disabled, or if the group does not
+# allow the namespace. For NOT_EXACT, `ExactMembers` has already listed the LldapMemberships.
 _WITHOUT_LIST = frozenset({Cause.DISABLED, Cause.NOT_ALLOWED, Cause.NOT_EXACT})
 
 

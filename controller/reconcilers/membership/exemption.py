@@ -1,9 +1,10 @@
 """Writes the status of an LldapMembership that only protects a member from exactMembers.
 
 An LldapMembership cannot add an account whose LldapUser is in another namespace, and normally not
-an account without an LldapUser either. But it does stop a group's exactMembers from removing that
-account. The account's record of grants has no entry for such an LldapMembership. So the group's
-uuid is stored in the status, and the member stays protected when the group is renamed.
+an account without an LldapUser either. But an LldapMembership in the LldapGroup's namespace does
+stop exactMembers from removing that account. The account's record of grants has no entry for such
+an LldapMembership. So the group's uuid is stored in the status, and the member stays protected when
+the group is renamed.
 """
 
 from controller.access.cacheview import CacheView

@@ -167,7 +167,7 @@ class GeneratedMemberships:
         """Create the generated LldapMembership for `group`, and return the new or existing object.
 
         If the request was only a server-side dry run, return the LldapUser as a stand-in. Return
-        None if the namespace is being deleted or the operator is being uninstalled.
+        None if the request fails while the namespace is being deleted or during an uninstall.
         """
         kind, body = LLDAP_MEMBERSHIP.kind, new_generated(user, group)
         try:

@@ -149,9 +149,9 @@ class MembershipReconciler:
         account = view.account(user)
         keeps_own_groups = account.disabled and is_protected(view, account)
         if keeps_own_groups and not decide_one(view, account, group).grants:
-            # A disabled account that is protected from this namespace leaves only the groups that
-            # an object gave it. Keep the user and group out of the status, because a later
-            # reconcile would take them as evidence of a grant and remove the account.
+            # The account is disabled, but its LldapUser may not lock it out. Such an account leaves
+            # only the groups for which it has a grant. Keep the user and group out of the status,
+            # because a later reconcile would take them as evidence of a grant and remove the user.
             return _verified(view, resource, None)
         record_who_added(view, resource, user, group)
         return _verified(view, resource, Edge.between(user, group))
@@ -254,7 +254,8 @@ class MembershipReconciler:
     def finalize(self, resource: Resource) -> None:
         """Remove the user from the group, because the LldapMembership is being deleted.
 
-        The user stays if deletionPolicy is Retain, or if another object asks for the membership.
+        The user can stay in the group, for example if another object asks for the membership.
+        deletionPolicy Retain also keeps the user there, unless the LldapMembership has expired.
         """
         if self.deletion_effect(resource) is Effect.BOOKKEEPING:
             self._apply(resource)
@@ -275,7 +276,7 @@ class MembershipReconciler:
         """Do nothing, because a membership has no owner attribute in lldap."""
 
     def warn_of_remaining_access(self, resource: Resource) -> None:
-        """Send a Warning event if the user is retained in the group before spec.expiresAt.
+        """Send a Warning event if a retained membership has a spec.expiresAt in the future.
 
         Once the LldapMembership is gone, the operator no longer removes the user at that time.
         """
@@ -317,8 +318,8 @@ def _granted_by_user(view: CacheView, resource: Resource) -> Edge | None:
     """Return the user and group ids if the LldapUser has already applied this membership.
 
     That is the usual case for a generated LldapMembership, because the LldapUser's reconcile
-    records the grant and adds the member. The caller then only has to update the status. Return
-    None if the LldapMembership needs a full reconcile.
+    records the grant and adds the member. The caller then only has to update the status. None
+    means that the caller must plan and apply the membership itself.
     """
     user, name = view.mirror.user(user_id_of(resource)), group_name_of(resource)
     group = view.mirror.group_by_name(name)
@@ -459,10 +460,10 @@ def _set_pending(view: CacheView, resource: Resource, reason: str, message: str)
 
 
 def _resting(view: CacheView, resource: Resource) -> Outcome | None:
-    """Return the outcome for an LldapMembership that currently adds no member, otherwise None.
+    """Return the outcome for an LldapMembership that is not expected to add its user, or None.
 
-    Such an object has expired, names a disabled user, or only protects an existing member from
-    the group's exactMembers.
+    Such an object has expired, names a disabled user who is out of the group, or only protects an
+    existing member from the group's exactMembers.
     """
     user = view.mirror.user(user_id_of(resource))
     if has_expired(resource, view.now) and not is_generated(resource):

@@ -40,8 +40,8 @@ __all__ = [
     "validate_membership_references",
 ]
 
-# To suggest a correction for a mistyped group name, this many similar names are searched for a
-# group that the namespace may know about.
+# To suggest a correction for a mistyped group name, consider this many of the most similar names.
+# Several are needed, because the private groups of other namespaces are never suggested.
 _COMPARED = 10
 
 

@@ -72,9 +72,11 @@ def changed_grants(plan: AccessPlan) -> list[Change]:
     """Describe the groups in which the account stays although its grants for them change.
 
     Either one of several grants ends, or spec.groups gains a grant. An object that is deleted in
-    dry-run must keep its finalizer until these changes are made. Otherwise the ended grant would
-    stay recorded and keep the member in the group. Or a retained account would lack the grant from
-    spec.groups, and leave the group when its last LldapMembership is deleted.
+    dry-run must keep its finalizer until these changes are made.
+
+    If an ended grant stayed recorded, it would keep the member in the group. If a retained account
+    lacked the grant from spec.groups, it would leave the group when its last LldapMembership is
+    deleted.
     """
     user, changes = plan.account.user.id, list[Change]()
     for each in plan.decisions:
@@ -125,7 +127,7 @@ class MembershipWriter:
     """Changes the members of groups in lldap. It is thread-safe.
 
     To call a method that takes a `User`, hold the account's lock and pass a `User` that was read
-    under that lock.
+    under that lock. The exception is `add_by_hand_locked`, which needs only the group's lock.
     """
 
     directory: LiveDirectory
@@ -436,10 +438,11 @@ def _subject(view: CacheView) -> Resource:
 
 
 def _is_left_to_user(view: CacheView, plan: AccessPlan, change: Leave) -> bool:
-    """Return whether a generated LldapMembership leaves this removal to the LldapUser's reconcile.
+    """Return whether to skip this removal, so that the LldapUser's reconcile decides on it.
 
-    That is the case if the account would stay in the group once its password has been replaced.
-    The LldapUser gets the chance to set the password first, which makes the removal unnecessary.
+    This applies to the reconcile of a generated LldapMembership, if the account would stay in the
+    group once its password has been replaced. The LldapUser gets the chance to set the password
+    first, which makes the removal unnecessary.
     """
     subject, owner = _subject(view), plan.account.active_owner
     return (

@@ -7,8 +7,9 @@ bin makes a mistaken deletion reversible, because applying the object again rest
   kubernetes-recycle-bin, so the state survives a restart of the operator.
 - During the *deletion delay*, the entry works as before. Then the *lock-out* ends its access. An
   account is disabled, and a group is renamed and loses its members.
-- A deletion is *held* if many objects were deleted together, or if it affects the last admin. The
-  deletion delay then lasts until an admin confirms the deletion.
+- If the guard against mass deletion is on, a deletion is *held* when many objects were deleted
+  together, or when it affects the last admin. The deletion delay then lasts until an admin confirms
+  the deletion, or until the account's spec.expiresAt.
 
 For example, the LldapUser alice is deleted with deletionPolicy Delete. `recyclebin.py` writes the
 times of the lock-out and the final deletion to her account. `sweeper.py` reconciles the entry, and

@@ -36,7 +36,7 @@ class RestoreCandidates:
         """Return whether the informer cache has an object that may restore the entry.
 
         A paused object counts too. Set `for_deletion` if the entry is about to be deleted rather
-        than locked out. An LldapUser with a different e-mail address then also counts.
+        than locked out. An LldapUser that seems to be for another person then also counts.
         """
         found = self.cache.by_lldap_name(kind_of(entry), lldap_name_in_bin(entry, state))
         if isinstance(entry, Group):
@@ -55,8 +55,9 @@ class RestoreCandidates:
     ) -> bool:
         """Return whether the object must be ignored when looking for one that restores the entry.
 
-        An LldapUser with the same username but another e-mail address may be for a different
-        person. Such an object delays the account's final deletion, but not its lock-out.
+        An LldapUser may seem to be for another person, for example if it was created after the
+        deletion delay and has another e-mail address. Such an object delays the account's final
+        deletion, but not its lock-out.
         """
         ownership = self.ownership
         if not ownership.may_restore(resource, entry, state):

@@ -166,10 +166,11 @@ class BinLockOut:
     def _erase_grants(
         self, view: CacheView, user_id: str, group: Group, retained: set[str]
     ) -> None:
-        """Erase the account's grants for the emptied group, unless its uuid is in `retained`.
+        """Erase the account's grants for the emptied group, unless the account is in `retained`.
 
-        A member that a deleted object left in the group needs its grant to be restored later. That
-        grant is kept, and is written back to lldap if the attribute was removed there.
+        `retained` has the uuids of the members that a deleted object left in the group. A restore
+        adds such a member back only if it still has its grant. So that grant is kept, and is
+        written back to lldap if the attribute was removed there.
         """
         user = view.mirror.user(user_id)
         if user is None:

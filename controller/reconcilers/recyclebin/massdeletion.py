@@ -24,6 +24,8 @@ def deleted_near(
     Close means less than one mass-deletion window before or after. Retained accounts and groups
     count too. Otherwise pruning a folder in which most users have deletionPolicy Retain would stay
     below the threshold, and the few other users would lose their passwords.
+
+    Deletions that are already confirmed, or that belong to another operator, are skipped.
     """
     times = ((_deleted_at(settings, each), each) for each in entries)
     return ((at, each) for at, each in times if at and abs(at - moment) < _delay(settings))
@@ -32,8 +34,9 @@ def deleted_near(
 def is_among_many(settings: Settings, entries: Iterable[Entry], moment: datetime.datetime) -> bool:
     """Return whether the deletion at `moment` is part of a mass deletion.
 
-    That is the case if one time window contains both `moment` and at least as many deletions as
-    LLDAP_MASS_DELETION_THRESHOLD.
+    That is the case if one time window contains both `moment` and at least
+    LLDAP_MASS_DELETION_THRESHOLD deletions of `entries`. Accounts and groups are counted in
+    separate calls.
     """
     threshold = settings.mass_deletion_threshold
     # Stop after twice the threshold. At least half of those deletions lie on the same side of

@@ -243,8 +243,9 @@ class RecycleBin:
     def needs_confirmation(self, entry: Entry, state: RecycleState) -> bool:
         """Return whether the entry's deletion must be held until an admin confirms it.
 
-        That applies to a mass deletion and to the last admin. An entry that is already locked out,
-        disabled or expired is not held, because its access has ended or is meant to end.
+        If the guard against mass deletion is on, that applies to a mass deletion and to the last
+        admin. A confirmed deletion is not held again. An entry that is already locked out, disabled
+        or expired is not held either, because its access has ended or is meant to end.
         """
         if not self.settings.mass_deletion_threshold or state.is_confirmed or state.is_locked_out:
             return False
