@@ -52,8 +52,8 @@ PENDING: Final = "Pending"
 # The condition types that the operator writes. Other controllers may add further types.
 CONDITION_TYPES: Final = (READY, RECONCILING, STALLED, GROUPS_READY, PENDING)
 
-# The keys that the operator writes into a generated Secret besides the password. All except
-# base-dn and bind-dn are defined by the Service Binding specification.
+# Keys under which a generated Secret holds connection details, and which therefore cannot hold the
+# password. All except base-dn and bind-dn are defined by the Service Binding specification.
 BINDING_ENTRIES: Final = (
     "type",
     "provider",
@@ -67,7 +67,7 @@ BINDING_ENTRIES: Final = (
 
 # This lldap attribute names the Kubernetes object that owns an account or group.
 MARK_ATTRIBUTE: Final = "kubernetes-owner"
-# This lldap attribute records to which groups the operator added an account, and why.
+# This lldap attribute records why an account is in a group, such as because of an LldapMembership.
 GRANTS_ATTRIBUTE: Final = "kubernetes-grants"
 # This lldap attribute records the state of an account's password, but not the password itself.
 PASSWORD_ATTRIBUTE: Final = "kubernetes-password-state"  # noqa: S105 - not a password

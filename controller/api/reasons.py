@@ -23,13 +23,19 @@ class Rule:
     """How the operator reports and retries an object whose Ready condition has a given reason."""
 
     seconds: float | None
-    """The delay before a failed reconcile is retried. None means exponential back-off."""
+    """The default delay before a failed reconcile is retried. None means exponential back-off.
+
+    An individual error can set its own delay. The field is unused unless `ready` is "False".
+    """
     terminal: bool = False
-    """Whether a person has to fix the failure. If so, the object gets the condition Stalled."""
+    """Whether a person has to fix the failure.
+
+    If so, the object gets the condition Stalled, unless the individual error sets its own delay.
+    """
     ready: Literal["True", "False", "Unknown"] = "False"
     """The status that the Ready condition has with this reason."""
     patience: float = 0.0
-    """The number of seconds that a failure must last before the operator sends a Warning event.
+    """How many seconds Ready must have been False before the operator sends a Warning event.
 
     This avoids warnings while objects that were applied together briefly wait for each other.
     """
@@ -37,7 +43,7 @@ class Rule:
 
 PROGRESSING_SECONDS: Final = 5.0
 
-# A Ready object needs no retry. It is reconciled again after a change, or at the periodic resync.
+# A Ready object needs no retry. It is reconciled again after a change or at a resync, for example.
 SETTLED: Final = Rule(None, ready="True")
 WAITING: Final = Rule(None, ready="Unknown")
 TERMINAL: Final = Rule(600.0, terminal=True)

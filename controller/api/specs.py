@@ -48,7 +48,7 @@ class UserSpec:
 
     The operator reads `groups`, `disabled`, `expires_at` and `deletion_policy` from the raw object
     instead of this class, because it must be able to revoke access even if the spec is invalid.
-    See `controller/access/specs.py`.
+    For an example, see `named_groups` in `controller/access/specs.py`.
     """
 
     username: str

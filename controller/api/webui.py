@@ -1,7 +1,7 @@
 """Provides the instructions for lldap's web UI that the operator includes in its messages.
 
-Each phrase names the page and the button with the labels of lldap 0.6.3, and begins in lower case
-so that it can continue a sentence. The phrases are short because the message of a condition has a
+The phrases name pages and buttons by their labels in lldap 0.6.3. Each begins in lower case, so
+that it can continue a sentence. The phrases are short because the message of a condition has a
 maximum length.
 """
 

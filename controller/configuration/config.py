@@ -29,7 +29,8 @@ class Variable:
     default: str | None = None
     """The text to parse if the variable is not set. With None, the value is then None too.
 
-    The text may refer to earlier fields of `Config` in braces, such as "{pod_namespace}".
+    The text may refer to earlier fields of `Config` in braces, such as "{pod_namespace}". A default
+    from `detect`, such as the Pod's namespace, takes precedence over this field.
     """
     shown: str = ""
     """The text that `--help` and the docs show as the default. If empty, they show `default`."""
@@ -367,7 +368,7 @@ _ON_COMMAND_LINE: Final = (
 
 
 class ConfigError(Exception):
-    """The configuration is invalid, so the command exits with code 2.
+    """The configuration is invalid. A command that does not catch this error exits with code 2.
 
     The message lists every mistake that was found, and quotes no secret.
     """

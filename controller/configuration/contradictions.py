@@ -10,7 +10,7 @@ from controller.configuration.values import Address, server_context
 LEASE_MARGIN: Final = 15
 """The leader treats its Lease as expired 1/LEASE_MARGIN of the lease duration early.
 
-This leaves a margin for the clocks of two replicas that run at different speeds.
+This leaves a margin in case the clocks of two replicas run at different speeds.
 """
 
 RETRY_FACTOR: Final = 1.2
@@ -20,7 +20,7 @@ The leader then has time to retry a failed renewal of its Lease before the deadl
 """
 
 # An environment variable counts as misspelt if its name has at least this difflib similarity to a
-# known name. 0.9 catches one wrong or missing letter in a name of ten or more. A lower value would
+# known name. 0.9 catches one wrong or missing letter in a name of ten or more. A lower value could
 # also match lldap's own variables, and those that Kubernetes sets for a Service named lldap.
 _MISSPELT: Final = 0.9
 

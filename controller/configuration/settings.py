@@ -85,11 +85,19 @@ class Settings:
         return is_here and instance == self.instance
 
     def grants_privileges(self, namespace: str) -> bool:
-        """Return whether an LldapMembership in `namespace` can make an account an lldap admin."""
+        """Return whether `namespace` holds the LldapGroups for lldap's built-in groups.
+
+        An LldapMembership in that namespace can make an account an lldap admin. Other namespaces
+        can get that permission through spec.allowedNamespaces, which this method does not check.
+        """
         return namespace == self.virtual_group_namespace
 
     def may_write_privileged(self, namespace: str) -> bool:
-        """Return whether an object in `namespace` may change a privileged lldap account."""
+        """Return whether the settings alone let objects in `namespace` change privileged accounts.
+
+        If not, a built-in group can still allow the namespace in its spec.allowedNamespaces. See
+        `protecting_groups` in `controller/access/privileges.py`.
+        """
         return self.adoption is Adoption.ALWAYS or self.grants_privileges(namespace)
 
     def may_adopt(self, namespace: str, *, privileged: bool) -> bool:

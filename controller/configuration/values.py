@@ -143,10 +143,12 @@ def password(text: str) -> str:
 def password_readings(text: str) -> tuple[str, ...]:
     """Return the one or two passwords that `text` may stand for, the likelier first.
 
-    The first has no trailing newlines and no byte order mark. `echo` and Windows add those, and
-    lldap also drops trailing newlines from its own password setting. The second is the unchanged
-    text, because an account's password may have been set from exactly these bytes. If there was
-    nothing to drop, the second is the text without surrounding whitespace.
+    The first candidate is the text without trailing newlines and without a byte order mark, which
+    `echo` and Windows tools add. lldap also drops trailing newlines from its own password setting.
+
+    The second candidate is the unchanged text, because the account's password may have been set
+    from exactly these bytes. If the text has neither a trailing newline nor a byte order mark, the
+    second candidate is the text without surrounding whitespace.
     """
     bare = text.removeprefix("\ufeff").rstrip("\r\n")
     other = text if text != bare else text.strip() or text

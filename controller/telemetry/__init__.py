@@ -1,6 +1,6 @@
 """Reports what the operator does, through its log, Kubernetes events and Prometheus metrics.
 
-`log.py` formats log records, and uses `redaction.py` to replace any known password in them with
+`log.py` formats log records, and uses `redaction.py` to replace passwords in them with
 "[redacted]". `events.py` lists the reasons of the operator's events. `metrics.py` defines the
 operator's own metrics, and `clientmetrics.py` the metrics that Go controllers also export. The
 reference pages for events and metrics are generated from these definitions.
@@ -9,5 +9,5 @@ For example, an admin changes a display name in lldap's web UI, and the operator
 the value in the LldapUser. The LldapUser gets a `DriftRepaired` event, and the counter
 `lldap_operator_drift_repaired_total` goes up.
 
-The three outputs are independent of each other. For metrics, read `metrics.py` first.
+For metrics, read `metrics.py` first.
 """

@@ -266,9 +266,9 @@ class WorkqueueMetrics(Collector):
 class RestMetrics:
     """Counts and times the requests to the API server. It is thread-safe.
 
-    Three of client-go's metrics are left out. There is no client-side rate limiter to measure. DNS
-    lookups are not timed separately from connecting. Retries are not counted, because a failed
-    request is retried through the work queue and not by the client.
+    client-go also has metrics for rate limiting, DNS lookups and retries. They are left out,
+    because this client has no rate limiter, does not time DNS lookups separately from connecting,
+    and leaves retries to its callers.
     """
 
     def __init__(self, families: Families) -> None:
