@@ -1,9 +1,9 @@
-"""`make cluster-test`: the operator as Pods on a real cluster, from its install to its end.
+"""Runs the steps of `make cluster-test` in order, and prints a table of their results.
 
-CLUSTER names a folder with the programs that make a cluster on this machine; else KUBECONFIG leads
-to an empty one that has these tags of the image lldap-operator already: VERSION, the commits of the
-six releases, and ldap-utils for any image with ldapsearch. The test needs pipx, and with CLUSTER
-also docker-registry and skopeo.
+Set CLUSTER to a folder with scripts that create a cluster on this machine, or set KUBECONFIG to use
+an existing, empty cluster. An existing cluster must already have these tags of the image
+lldap-operator: the current VERSION, the commit of each earlier release, and `ldap-utils` (any image
+that contains ldapsearch). The test needs pipx, and with CLUSTER also docker-registry and skopeo.
 
 ONLY=readme runs only the README's route, from install.yaml to a login and a failover. That route
 needs only the image tag VERSION, and no pipx, docker-registry or skopeo.
@@ -58,7 +58,10 @@ BINNED = person("binned", groups=["binned"])
 
 
 class Walk:
-    """One cluster from nothing to nothing; each step says what was seen."""
+    """The steps that install, upgrade and uninstall the operator, and the state that they share.
+
+    Each step builds on the previous steps, and returns a summary for the table of results.
+    """
 
     def __init__(self, place, count):
         self.place = place
@@ -76,7 +79,7 @@ class Walk:
 
     @contextmanager
     def checkout(self, commit):
-        """The files of a release, whose image the cluster then has."""
+        """Yield a folder with the files of `commit`, after making its image available to Pods."""
         with tempfile.TemporaryDirectory() as folder:
             run("sh", "-ec", f"git archive {commit} | tar -x -C '{folder}'")
             self.place.build(folder, commit)
@@ -97,7 +100,7 @@ class Walk:
         server.wait_rolled_out()
 
     def first_release(self):
-        """Installed by a plain `kubectl apply`."""
+        """Install the first release with client-side `kubectl apply`, and create 20 users."""
         for name in (PEOPLE, APPS):
             self.place.kubectl("create", "namespace", name)
         with self.checkout(FIRST_RELEASE) as source:
@@ -131,7 +134,7 @@ class Walk:
         return f"{kept}; {seen}"
 
     def image(self):
-        """What is in the image that runs."""
+        """Check that the image has no pip, pytest or compiler, and run `doctor` in it."""
         for name in ("pip", "pytest"):
             said = self.operator.execute("/usr/local/bin/python", "-m", name, check=False)
             assert not said, f"{name} is in the image"
@@ -140,7 +143,11 @@ class Walk:
         return self.operator.doctor()
 
     def application(self):
-        """`create application` and the guide's settings, with ldapsearch as Authelia."""
+        """Run `create application`, and search lldap from a Pod with the new service account.
+
+        The Pod has the settings that the applications guide gives for Authelia, but runs ldapsearch
+        instead of Authelia.
+        """
         with tempfile.TemporaryDirectory() as folder:
             Path(folder, "Dockerfile").write_text(f"ARG PYTHON\nFROM $PYTHON\n{LDAP_UTILS}\n")
             self.place.build(folder, "ldap-utils")
@@ -174,7 +181,7 @@ class Walk:
         return f"a member added in lldap is out after {taken:.0f} s; so is an unlisted namespace"
 
     def any_user(self):
-        """As OpenShift has it: a user of the namespace's own, in the group 0."""
+        """Check that the operator works with an arbitrary user id and group 0, as on OpenShift."""
         ids = '{"runAsUser":1000680000,"runAsGroup":0,"fsGroup":1000680000}'
         patch = f'{{"spec":{{"template":{{"spec":{{"securityContext":{ids}}}}}}}}}'
         self.operator.kubectl("patch", self.operator.deployment, f"--patch={patch}")
@@ -197,7 +204,7 @@ class Walk:
             started = time.monotonic()
             self.operator.holder(but=holder)
             taken = time.monotonic() - started
-            # A killed container starts again in its Pod, and may be first at the Lease.
+            # A killed container restarts in its Pod, and may acquire the Lease before the standby.
             who = "the same" if self.operator.leader() == leader else "another"
             said.append(f"{how}: {who} Pod after {taken:.1f} s")
             self.people.exercise(how)
@@ -216,7 +223,8 @@ class Walk:
             return "not tried: needs CLUSTER"
         with self.people.access_stays(), self.people.nothing_is_written():
             self.place.stop_api_server()
-            time.sleep(30)  # longer than a Lease
+            # Keep the API server down for longer than the Lease's duration.
+            time.sleep(30)
             self.place.start_api_server()
             ready = ("get", "--raw=/readyz")
             wait(lambda: self.place.kubectl(*ready, check=False) == "ok", "the server")
@@ -242,7 +250,7 @@ class Walk:
         return "a shared and an included group, three password policies, a disabled user"
 
     def last_release(self):
-        """Upgraded release by release, and then a person and a group go to the recycle bin."""
+        """Upgrade through each release, then move an account and a group to the recycle bin."""
         for release in map(COMMITS.get, versions_since("0.3.0")):
             with self.people.access_stays(), self.checkout(release) as source:
                 self.operator.kustomize(source=source, image=f"{NAME}:{release}", settings=BIN)
@@ -313,7 +321,11 @@ class Walk:
         return f"{kept}; no object written again"
 
     def one_namespace(self):
-        """The operator's rights are narrowed, and a namespace goes without its accounts."""
+        """Restrict the operator to its own namespace, and check that no account is lost.
+
+        After `release` has removed the finalizers, the step deletes the namespace `people` and the
+        objects in `apps`. Their accounts must stay in lldap.
+        """
         account = f"--as=system:serviceaccount:{NAME}:{NAME}"
         reads = ("auth", "can-i", "get", "secrets", account, "-n", PEOPLE)
         with self.people.access_stays(lost_secrets=["first"]) as kept:
@@ -338,7 +350,7 @@ class Walk:
         return kept
 
     def neighbours(self):
-        """The shared namespace, and what is not the operator's in it."""
+        """Return the shared namespace and two objects in it that an uninstall must not change."""
         names = (f"namespace/{SHARED}", "configmap/neighbour", f"secret/{NAME}")
         return self.place.get("-n", SHARED, *names)
 
@@ -388,7 +400,7 @@ class Walk:
         return f"CRDs, objects, namespace, {kept}"
 
     def close(self):
-        """Take away all that the test brought, wherever it ended."""
+        """Delete everything that the test created, even if a step failed halfway."""
         try:
             if self.was_empty:
                 self.shared.delete_operator()
@@ -403,11 +415,11 @@ class Walk:
 
 
 def row(name, step):
-    """One row of the table: what was done, how it ended, what was seen."""
+    """Run a step, and return its table row: the name, the result with duration, and the summary."""
     started = time.monotonic()
     try:
         result, said = "ok", step()
-    except Exception as error:  # noqa: BLE001 - the table says it
+    except Exception as error:  # noqa: BLE001 - the error is reported in the results table
         result, said = "FAILED", f"{type(error).__name__}: {error}"
     found = name, f"{result} {time.monotonic() - started:4.0f} s", said
     sys.stderr.write(f"{' | '.join(found)}\n")

@@ -1,4 +1,4 @@
-"""A person from joining to leaving, with the plugin's commands and real logins."""
+"""Cluster test steps that use the plugin to create users, reset passwords and disable users."""
 
 from tests.e2e.cluster.installation import NAME
 from tests.e2e.cluster.plugin import BIND_HELP_DESK
@@ -8,7 +8,11 @@ OWN = "what the person chose"
 
 
 class Chores:
-    """Each public method is a step of the cluster test, and says what was seen."""
+    """Everyday account tasks, done by an admin and by a help desk, and checked by logging in.
+
+    Each public method is a step of the cluster test, and returns a summary for the table of
+    results.
+    """
 
     def __init__(self, place, lldap, people, laptop):
         self._place, self._lldap, self._people, self._laptop = place, lldap, people, laptop
@@ -46,7 +50,11 @@ class Chores:
         return "first password, reset and disabled by a user who cannot read the operator's Secret"
 
     def _join_and_leave(self, name, options):
-        """The admin applies the folder `name`."""
+        """Create the user `name`, reset the password, and disable the user.
+
+        The plugin's commands get `options`, which may select the help desk's context. The manifests
+        are written to the folder `name`, and are always applied as the admin.
+        """
         laptop, into = self._laptop, f"--output {name} {options}"
         laptop.expect(f"create group {name}-club {into}")
         laptop.expect(f"create user {name} --email {name}@example.org --group {name}-club {into}")

@@ -1,4 +1,4 @@
-"""An operator in a namespace: installed, looked at and uninstalled as the manual says."""
+"""Installs, inspects and uninstalls an operator on the test cluster, as the manual describes."""
 
 import json
 import os
@@ -23,7 +23,11 @@ DELETE_KINDS, DELETE_OPERATOR, DELETE_ROLES, FREE_OBJECTS = (
 
 
 def check_doctor(said):
-    """Only the test's own doings may need attention: a member added by hand, and accounts left."""
+    """Assert that the output of `doctor` has no findings except those that the test causes.
+
+    The test adds a group member by hand, which the operator undoes. It also deletes objects whose
+    accounts stay in lldap. `doctor` may report both.
+    """
     own = r"undone changes|accounts whose object was deleted"
     count = len(re.findall(rf"^ACTION +({own})", said, re.MULTILINE))
     summary = f"{count} findings? needs? attention" if count else "nothing is wrong"
@@ -33,7 +37,10 @@ def check_doctor(said):
 
 
 class Installation:
-    """`name` is that of the Deployment, and of the Helm release if there is one."""
+    """A Deployment in one namespace of the test cluster, usually the operator's.
+
+    `name` is the name of the Deployment, and of the Helm release if Helm installed it.
+    """
 
     def __init__(self, place, namespace=NAME, name=NAME):
         self._place = place
@@ -50,7 +57,7 @@ class Installation:
         self.kubectl("create", "-f", "-", text=json.dumps({**body, "stringData": data}))
 
     def kustomize(self, folder="operator", source=ROOT, image=IMAGE, settings=()):
-        """Apply an overlay with generated passwords, and wait for its Pods."""
+        """Install the operator with Kustomize, with generated passwords, and wait for its Pods."""
         components = ["generated-passwords"]
         if self.namespace != NAME:
             components.append("existing-namespace")
@@ -99,7 +106,7 @@ class Installation:
         return check_doctor(self.execute(NAME, "doctor"))
 
     def holder(self, but=""):
-        """The process that holds the Lease, when it is another than `but`."""
+        """Wait until the Lease has a holder other than `but`, and return the holder's identity."""
         seen = []
 
         def has_changed():
@@ -111,11 +118,11 @@ class Installation:
         return seen[-1]
 
     def leader(self):
-        """The Pod that holds the Lease."""
+        """Return the name of the Pod that holds the Lease."""
         return self.holder().partition("_")[0]
 
     def usage(self):
-        """Memory and CPU time of the leader since its start."""
+        """Return a text with the leader's peak memory and its CPU time since it started."""
         inside = ("exec", self.leader(), "--", "cat")
         status = self.kubectl(*inside, "/proc/1/status").split()
         peak = int(status[status.index("VmHWM:") + 1]) / 1024
@@ -133,14 +140,18 @@ class Installation:
         wait(lambda: not self.cluster_objects(), f"an end of {self.cluster_objects()}")
 
     def uninstall_backwards(self):
-        """The operator goes first, and nobody is left to take the finalizers off."""
+        """Uninstall in the wrong order, by deleting the operator before the CRDs.
+
+        The operator can then no longer remove its finalizers, so the manual's script removes them.
+        """
         self.delete_operator()
         self._place.shell(DELETE_ROLES)
         self._place.shell(f"{DELETE_KINDS} --wait=false", check=False)
-        self._place.shell(FREE_OBJECTS, check=False)  # a kind without objects is gone at once
+        # A CRD without objects is already deleted, so the script's `kubectl get` may fail for it.
+        self._place.shell(FREE_OBJECTS, check=False)
         wait(lambda: not self.cluster_objects(), f"an end of {self.cluster_objects()}")
 
     def cluster_objects(self):
-        """What there is of any operator outside of namespaces."""
+        """Return the names of the operator's CRDs, cluster-wide RBAC and admission policies."""
         kinds = "crds,clusterroles,clusterrolebindings,validatingadmissionpolicies"
         return [each for each in self.kubectl("get", kinds, "-o", "name").split() if NAME in each]

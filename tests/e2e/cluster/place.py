@@ -1,4 +1,4 @@
-"""The cluster that the test runs on, and what is asked of it by kubectl alone."""
+"""Gives the cluster test access to its Kubernetes cluster and to the cluster's lldap server."""
 
 import json
 import os
@@ -21,12 +21,16 @@ from tests.support import webforms
 from tests.support.kustomize import KUBECTL, ROOT
 from tests.support.lldap_session import log_in
 
-SECONDS = 1800.0  # an image on a busy machine
+# The timeout for a command is long enough to build an image on a busy machine.
+SECONDS = 1800.0
 LARGEST_MB = 140
 
 
 def run(*command, text=None, check=True, **environ):
-    """What a command writes to stdout; RuntimeError with its last words if it fails."""
+    """Run a command in the repository's root, and return its stdout.
+
+    With `check`, a failure raises RuntimeError with the end of the command's output.
+    """
     ran = subprocess.run(
         command,
         cwd=ROOT,
@@ -44,7 +48,7 @@ def run(*command, text=None, check=True, **environ):
 
 
 def wait(condition, what, seconds=120.0, pause=0.2):
-    """Look again and again until `condition` holds; the seconds that it took."""
+    """Poll until `condition()` is true, and return the elapsed seconds."""
     started = time.monotonic()
     while not condition():
         if time.monotonic() - started > seconds:
@@ -55,13 +59,13 @@ def wait(condition, what, seconds=120.0, pause=0.2):
 
 
 class Place:
-    """A cluster that a kubeconfig leads to; it must find the operator's images by itself."""
+    """An existing cluster, reached through a kubeconfig. It must already have the test's images."""
 
     def __init__(self, kubeconfig):
         self.kubeconfig = kubeconfig
 
     def start(self):
-        """Have it ready, and what would be released now in dist/."""
+        """Build the release files in dist/, without building the image."""
         run("make", "release", "BUILD_IMAGE=true")
         return "without the image, which is there"
 
@@ -72,24 +76,24 @@ class Place:
         self.kubectl("apply", "--server-side", "--force-conflicts", *arguments, text=text)
 
     def shell(self, script, *, check=True):
-        """Run commands of the manual; with `check`, the first that fails ends them."""
+        """Run a shell script against the cluster. With `check`, raise at the first failure."""
         return run(
             "bash", "-ec" if check else "-c", script, check=check, KUBECONFIG=self.kubeconfig
         )
 
     def build(self, source, tag):
-        """Nothing to do: the image is there."""
+        """Do nothing, because an existing cluster must already have the image."""
 
     def free_volume(self):
-        """Nothing to do: the cluster's storage class sees to it."""
+        """Do nothing, because the cluster's storage class reclaims lldap's database volume."""
 
     def get(self, *arguments):
-        """What `kubectl get` finds, as JSON."""
+        """Return the parsed JSON output of `kubectl get`."""
         return json.loads(self.kubectl("get", "--output=json", *arguments))
 
     @contextmanager
     def forwarded(self, namespace, target, port):
-        """A URL on loopback that leads to a Pod or Service."""
+        """Forward a local port to a Pod or Service, and yield the URL of the local port."""
         command = [KUBECTL, f"--kubeconfig={self.kubeconfig}", f"--namespace={namespace}"]
         with subprocess.Popen(
             [*command, "port-forward", target, f":{port}"], stdout=subprocess.PIPE, text=True
@@ -102,13 +106,13 @@ class Place:
                 process.terminate()
 
     def close(self):
-        """Leave the cluster as it was found."""
+        """Do nothing, because the test did not start this cluster and must not stop it."""
 
 
 class OwnCluster(Place):
-    """The cluster of a folder with the programs `up` and `down`, on this machine.
+    """A cluster on this machine, started and stopped by the scripts `up` and `down` in `folder`.
 
-    What was up before stays up.
+    If the cluster was already running before the test, it keeps running afterwards.
     """
 
     def __init__(self, folder):
@@ -120,7 +124,7 @@ class OwnCluster(Place):
         )
 
     def _settings(self, script):
-        """Run a few lines of shell that know where the cluster's parts are."""
+        """Run a shell script after sourcing the cluster's settings.sh and parts.sh."""
         return run(
             "bash", "-ec", f'. "$0/settings.sh"; . "$0/parts.sh"; {script}', str(self._folder)
         )
@@ -137,26 +141,26 @@ class OwnCluster(Place):
         return f"the image has {size:.0f} MB on top of its base"
 
     def archive(self, tag):
-        """Where an image of the operator is when it was built."""
+        """Return the path at which images.sh saves the operator's image with this tag."""
         return self._work / "images" / f"lldap-operator-{tag}.tar"
 
     def build(self, source, tag):
-        """Have the node know an image of `source`, on the base that this cluster has."""
+        """Build an image from the folder `source`, and import it into the cluster's node."""
         run(str(self._folder / "images.sh"), str(source), tag)
         self._settings(f"client images import {self.archive(tag)}")
 
     def on_the_node(self):
-        """What to put before a command, so that it runs in the node's network."""
+        """Return a command prefix that runs a command in the node's network namespace."""
         return "nsenter", f"--net=/run/netns/{self._settings('echo $NETWORK').strip()}", "--"
 
     def kill(self, pod):
-        """Kill the operator in a Pod, as a lack of memory does."""
+        """Send SIGKILL to the operator's container in `pod`, as the OOM killer would."""
         labels = f'labels."io.kubernetes.pod.name"=={pod}'
         container = f'{labels},labels."io.kubernetes.container.name"==operator'
         self._settings(f"client tasks kill -s KILL $(client containers ls -q '{container}')")
 
     def rebuild(self):
-        """Lose all of the cluster but the volume of lldap's database, and make a new one."""
+        """Destroy the cluster and create a new cluster, keeping only lldap's database volume."""
         run(str(self._folder / "down"))
         saved = (self._work / "volume").rename(self._work / "saved-volume")
         run(str(self._folder / "down"), "--all")
@@ -181,7 +185,10 @@ class OwnCluster(Place):
 
 
 def own_size(archive):
-    """Bytes of what the last stage of the Dockerfile adds by its COPY and its RUN."""
+    """Return the size in bytes that the operator's image adds to its base image.
+
+    The Dockerfile's final stage adds the last two layers, with a COPY and a RUN instruction.
+    """
     with tarfile.open(archive) as tar:
         layers = json.load(tar.extractfile("manifest.json"))[0]["Layers"][-2:]
         return sum(tar.getmember(layer).size for layer in layers)
@@ -194,7 +201,7 @@ class Account(NamedTuple):
 
 
 class Lldap:
-    """lldap as a person reaches it, by its page's address."""
+    """A client for the cluster's lldap, which connects through `kubectl port-forward`."""
 
     def __init__(self, place, password, admin="admin"):
         self._place = place
@@ -202,7 +209,7 @@ class Lldap:
         self._password = password
 
     def login(self, user, password):
-        """A token, or "" if lldap refuses."""
+        """Log in to lldap, and return the token, or "" if lldap refuses the login."""
         with self._place.forwarded("lldap", "service/lldap", 17170) as url:
             return self._token(url, user, password)
 
@@ -225,7 +232,7 @@ class Lldap:
         return answer.json()["data"]
 
     def content(self):
-        """Every account by its name."""
+        """Return all lldap accounts, keyed by username."""
         return {
             user["id"]: Account(
                 user["uuid"], user["email"], sorted(each["displayName"] for each in user["groups"])
@@ -260,7 +267,7 @@ class Lldap:
         self._graphql(f'mutation{{createGroup(name:"{group}"){{id}}}}')
 
     def add_member(self, user, group):
-        """As an admin does in lldap's web page."""
+        """Add an account to a group directly in lldap, as an admin would in the web UI."""
         number = self._id_of(group)
         self._graphql(f'mutation{{addUserToGroup(userId:"{user}",groupId:{number}){{ok}}}}')
 

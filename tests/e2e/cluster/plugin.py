@@ -1,4 +1,7 @@
-"""`kubectl lldap` from the wheel, outside of the checkout, with nothing but a kubeconfig."""
+"""Cluster test steps for the `kubectl lldap` plugin, installed from the built wheel.
+
+The plugin runs outside the checkout, and a kubeconfig is its only configuration.
+"""
 
 import json
 import subprocess
@@ -28,7 +31,11 @@ def person(name, **spec):
 
 
 class Laptop:
-    """Has the wheel, kubectl, and a kubeconfig with the contexts admin, ann and hal."""
+    """A temporary home folder with the plugin and kubectl, like an admin's own computer.
+
+    Its kubeconfig has the context `admin`, and the contexts `ann` and `hal`, which impersonate
+    users who start without permissions.
+    """
 
     def __init__(self, place):
         self._place = place
@@ -60,7 +67,7 @@ class Laptop:
         (folder / ".kube/config").write_text(yaml.safe_dump(config | {"current-context": "admin"}))
 
     def run(self, line, code=0):
-        """Run a line of shell that must end with `code`; its output and its errors."""
+        """Run a shell command, assert that it exits with `code`, and return stdout and stderr."""
         ran = subprocess.run(
             ["/bin/bash", "-ec", line],
             cwd=self.folder,
@@ -75,7 +82,11 @@ class Laptop:
         return ran.stdout, ran.stderr
 
     def expect(self, words, code=0, *, out="", err=""):
-        """Run `kubectl lldap WORDS`, which must print these texts."""
+        """Run `kubectl lldap WORDS`, and return its stdout.
+
+        The command must exit with `code`, its stdout must contain `out`, and its stderr must
+        contain `err`.
+        """
         said, complained = self.run(f"kubectl lldap {words}", code)
         assert out in said and err in complained, f"{words}: {said}{complained}"  # noqa: PT018
         return said
@@ -86,7 +97,10 @@ class Laptop:
 
 
 class PluginCases:
-    """Each public method is a step of the cluster test, and says what was seen."""
+    """Checks of the plugin's commands, its RBAC permissions and its discovery of the operator.
+
+    Each public method returns a summary for the cluster test's table of results.
+    """
 
     def __init__(self, place, lldap, people, operator):
         self.laptop = Laptop(place)
@@ -118,7 +132,7 @@ class PluginCases:
 
     @contextmanager
     def _team(self):
-        """Two people and their group, under an operator with a recycle bin."""
+        """Enable the recycle bin, and create a group and the users pia and paul for the block."""
         operator = self._operator
         self._place.kubectl("create", "namespace", TEAM)
         operator.kubectl("set", "env", operator.deployment, "LLDAP_RECYCLE_BIN_SECONDS=7d")
@@ -126,17 +140,20 @@ class PluginCases:
         group = manifest("LldapGroup", TEAM, TEAM, displayName=TEAM)
         self._people.declare(group, person("pia", groups=[TEAM]), person("paul"))
         for each in (kept := [group, person("pia", groups=[TEAM])]):
-            del each["metadata"]["namespace"]  # The context has it.
+            # The plugin must take the namespace from the kubeconfig's context.
+            del each["metadata"]["namespace"]
         (self.laptop.folder / "team.yaml").write_text(yaml.safe_dump_all(kept))
         yield
         self._place.kubectl("delete", "namespace", TEAM, "--timeout=120s")
-        self._lldap.delete_group(TEAM)  # No object may adopt a released group with members.
+        # Delete the released group, because a later LldapGroup could not adopt it with members.
+        self._lldap.delete_group(TEAM)
         operator.kubectl("set", "env", operator.deployment, "LLDAP_RECYCLE_BIN_SECONDS-")
         operator.kubectl("scale", operator.deployment, "--replicas=2")
         operator.wait_rolled_out()
 
     def _plan(self):
-        self.laptop.expect("plan -f team.yaml")  # 0 is no change.
+        # `plan` exits with 0 if nothing would change, and with 1 if something would.
+        self.laptop.expect("plan -f team.yaml")
         said = self.laptop.expect("plan team.yaml --prune", 1, out="- paul")
         assert "recycle bin" in said, said
 
@@ -157,7 +174,7 @@ class PluginCases:
         assert self._lldap.content()["pia"].groups == [TEAM]
 
     def permissions(self):
-        """Without permissions, with some, and with the roles of the manual."""
+        """Check that the plugin names missing permissions, and works with the manual's roles."""
         laptop, as_ann = self.laptop, "--context ann"
         (laptop.folder / "new.yaml").write_text(yaml.safe_dump(person("new")))
         reading = ("doctor", "access", "plan new.yaml", "export")
@@ -186,7 +203,7 @@ class PluginCases:
         return "each missing permission is named; the roles of the manual are enough"
 
     def look_alike(self):
-        """A copy of the operator's Deployment in a tenant's namespace is not believed."""
+        """Check that the plugin ignores a copy of the operator's Deployment in `default`."""
         copy = self._place.get("-n", self._operator.namespace, self._operator.deployment)
         copy["metadata"] = {"name": NAME, "labels": copy["metadata"]["labels"]}
         copy["spec"]["replicas"] = 0
@@ -198,7 +215,10 @@ class PluginCases:
         return "ignored"
 
     def several_operators(self, instance):
-        """Two releases of the chart are installed, and the second serves `instance`."""
+        """Check that the plugin needs --lldap-instance when two operators are installed.
+
+        The caller has installed two Helm releases, and the second release serves `instance`.
+        """
         self.laptop.expect("access", 2, err=f"instance {instance}: Deployment")
         check_doctor(self.laptop.expect(f"doctor --lldap-instance {instance}"))
         return "the plugin lists both, and works with the chosen one"

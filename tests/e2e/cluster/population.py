@@ -1,4 +1,4 @@
-"""The people, groups and applications that the test declares, and what lldap makes of them."""
+"""Creates the cluster test's users, groups and service accounts, and checks the result in lldap."""
 
 import base64
 import time
@@ -16,7 +16,8 @@ PEOPLE, APPS = "people", "apps"
 
 
 def manifest(kind, name, namespace=PEOPLE, instance="default", **spec):
-    labels = {INSTANCE_LABEL: instance}  # which the first release needs
+    # The operator's first release needs the instance label even for the default instance.
+    labels = {INSTANCE_LABEL: instance}
     metadata = {"name": name, "namespace": namespace, "labels": labels}
     return {"apiVersion": API_VERSION, "kind": kind, "metadata": metadata, "spec": spec}
 
@@ -31,7 +32,7 @@ def user(name, **spec):
 
 
 def person(name, **spec):
-    """A user and the Secret of its password."""
+    """Return the manifests of a password Secret and of the LldapUser that refers to it."""
     secret = {
         "apiVersion": "v1",
         "kind": "Secret",
@@ -46,19 +47,23 @@ def program(name, namespace=APPS, **spec):
 
 
 class Population:
-    """Declares objects, and checks them against lldap itself."""
+    """Applies the test's objects to the cluster, and compares them with lldap's contents."""
 
     def __init__(self, place, lldap):
         self._place = place
         self._lldap = lldap
 
     def declare(self, *objects):
-        """Apply them; wait until all are Ready, and the users in exactly the groups they name."""
+        """Apply the objects, and wait until they are Ready.
+
+        Also wait until each user that has `spec.groups` is in exactly those groups in lldap.
+        """
         self._place.apply("-f", "-", text=yaml.safe_dump_all(objects))
         ours = [each for each in objects if each["apiVersion"] == API_VERSION]
         names = set(map(identity, ours))
 
-        def all_ready():  # by one list: `kubectl wait` takes minutes for hundreds of objects
+        # List all objects at once, because `kubectl wait` takes minutes for hundreds of objects.
+        def all_ready():
             found = self._place.get("lldap", "-A")["items"]
             return names <= {identity(each) for each in found if _is_ready(each)}
 
@@ -81,7 +86,11 @@ class Population:
         }
 
     def add_team(self, name, **instance):
-        """An exact group, with a person and a program of another namespace; the seconds it took."""
+        """Create a group with `exactMembers` and two members, and return the seconds that it took.
+
+        The members are a person and a service account from another namespace. Both must be able to
+        log in.
+        """
         started = time.monotonic()
         self.declare(
             group(name, exactMembers=True, allowedNamespaces=[APPS], **instance),
@@ -94,14 +103,20 @@ class Population:
         return taken
 
     def revoke_and_delete(self, name, namespace=APPS, **instance):
-        """A program leaves its groups; then its account and its Secret go."""
+        """Remove a service account from its groups, and then delete its LldapUser.
+
+        The lldap account and the generated Secret must be gone afterwards.
+        """
         self.declare(program(name, namespace, groups=[], **instance))
         self._place.kubectl("delete", "--timeout=120s", "-n", namespace, "lldapuser", name)
         assert name not in self._lldap.content(), f"the account {name} is left"
         assert name not in self.generated_passwords(), f"the Secret of {name} is left"
 
     def exercise(self, name, **instance):
-        """A new team, and a program that joins it, leaves and is deleted; what was seen."""
+        """Check that the operator can grant access, revoke it and delete an account.
+
+        Return a summary for the table of results.
+        """
         taken = self.add_team(name, **instance)
         self.declare(program(f"{name}-leaver", groups=[name], **instance))
         self.revoke_and_delete(f"{name}-leaver", **instance)
@@ -109,9 +124,10 @@ class Population:
 
     @contextmanager
     def access_stays(self, but="", *, lost_secrets=()):
-        """No account, group or generated password is lost or changed during the block.
+        """Assert that existing accounts, their groups and generated passwords survive the block.
 
-        `lost_secrets` are users whose Secret goes with its namespace. They must still log in.
+        The account `but` may change. `lost_secrets` names the users whose generated Secret is
+        deleted with its namespace. These users must still be able to log in.
         """
         content, passwords = self._lldap.content(), self.generated_passwords()
         content.pop(but, None)
@@ -126,7 +142,7 @@ class Population:
 
     @contextmanager
     def nothing_is_written(self):
-        """No object is written again during the block."""
+        """Assert that the lldap objects in `people` keep their resourceVersion during the block."""
         wait(self._are_members_counted, "each group's status counts its members", pause=2.0)
         before = self._versions()
         yield
@@ -134,7 +150,10 @@ class Population:
         assert not written, f"written again: {written[:5]}"
 
     def _are_members_counted(self):
-        """The operator writes the count some seconds after a member has joined or left."""
+        """Return whether `status.memberCount` of the default instance's groups matches lldap.
+
+        The operator updates the count some seconds after a member has joined or left.
+        """
         members = Counter(name for each in self._lldap.content().values() for name in each.groups)
         return all(
             each["status"].get("memberCount") == members[each["spec"]["displayName"]]

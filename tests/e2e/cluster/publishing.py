@@ -1,4 +1,4 @@
-"""`make publish` into a real registry on loopback, beside a web server for the files."""
+"""Runs `make publish` against a local image registry, and serves the release files over HTTP."""
 
 import json
 import shutil
@@ -23,7 +23,11 @@ from tests.support.docpages import DOCS, ROOT, blocks
 
 @contextmanager
 def registry(place):
-    """Yield its address. The node has a loopback of its own, so two processes share the storage."""
+    """Start an image registry on loopback, and yield its address.
+
+    The cluster's node is in another network namespace with its own loopback interface. A second
+    registry process therefore runs there, on the same port and with the same storage.
+    """
     with socket.create_server(("127.0.0.1", 0)) as probe:
         port = probe.getsockname()[1]
     with tempfile.TemporaryDirectory() as folder, ExitStack() as stack:
@@ -58,12 +62,16 @@ def downloads():
 
 @contextmanager
 def publish(place):
-    """Yield the pushed image. No Docker engine is needed, because the cluster has built it."""
+    """Publish the release to a local registry, and yield the image's reference with its digest.
+
+    No Docker engine is needed, because skopeo copies the image that `OwnCluster.start` has built.
+    """
     assert shutil.which("docker-registry"), "install Debian's docker-registry and skopeo"
     with registry(place) as host, downloads() as url:
         build = f"skopeo copy docker-archive:{place.archive(VERSION)} oci-archive:\\$(IMAGE)"
         command = PUBLISH.replace("registry.example.org/team", f"{host}/Team/").strip()
-        # Between releases, the new names are not recorded yet.
+        # Skip the Make target check-released. It requires all public names to be recorded as
+        # released, and names that were added since the last release are not recorded yet.
         command += " --old-file=check-released"
         run("bash", "-ec", f'{command} DOWNLOADS={url} PLAIN_HTTP=1 BUILD_IMAGE="{build}"')
         tagged = f"{host}/team/{NAME}:{VERSION}"

@@ -1,4 +1,4 @@
-"""Somebody who follows pages on a real cluster, in one terminal."""
+"""Follows a page of the manual on a real cluster, by running its code blocks in order."""
 
 import os
 import re
@@ -15,12 +15,17 @@ from tests.e2e.cluster.place import run, wait
 from tests.support.docpages import blocks
 from tests.support.docshell import shows
 
-# `disable` asks only on a terminal.
+# This script runs a command in a pseudo-terminal, because `kubectl lldap disable` asks for
+# confirmation only on a terminal.
 ON_A_TERMINAL = "import os, pty, sys; sys.exit(os.waitstatus_to_exitcode(pty.spawn(sys.argv[1:])))"
 
 
 class Reader:
-    """Works in a new folder below `home`, where pipx installs. `password` is the operator's."""
+    """A simulated reader of the manual, who works in a new folder below `home`.
+
+    pipx installs the plugin into `home`. When a command prompts for the password of the operator's
+    lldap account, the reader enters `password`.
+    """
 
     def __init__(self, place, home, password=""):
         self._place, self._home, self._password = place, home, password
@@ -33,7 +38,7 @@ class Reader:
         return self
 
     def go(self, page, *, start="", stop="", check=lambda _block: None):
-        """Follow the blocks between two headings, and return what the last command printed."""
+        """Run the page's blocks from heading `start` to heading `stop`; return the last output."""
         lines = page.read_text().splitlines()
         first, last = lines.index(start) if start else 0, lines.index(stop) if stop else len(lines)
         for block in blocks(page):
@@ -64,7 +69,11 @@ class Reader:
         return text
 
     def type(self, text, code=0):
-        """Run commands, and answer their questions. PASSWORD stays set for the next ones."""
+        """Run shell commands that must exit with `code`, and return their output.
+
+        Prompts for a password or a confirmation are answered. The shell variable PASSWORD keeps its
+        value for the next call, as it would in a terminal.
+        """
         self._last = text
         confirm = f"echo y | {sys.executable} -c {shlex.quote(ON_A_TERMINAL)} "
         text = re.sub("(?m)^(?=kubectl lldap disable)", confirm, self._fill_in(text))

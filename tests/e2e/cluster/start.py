@@ -1,4 +1,7 @@
-"""Each way into the product as its reader follows it, from an empty cluster to an empty cluster."""
+"""Cluster test steps that follow the README, the start guides and the release notes.
+
+Each step begins with an empty cluster, and empties the cluster again when it succeeds.
+"""
 
 import re
 import secrets
@@ -55,7 +58,11 @@ def sum_of(metric, scraped):
 
 
 class FirstSteps:
-    """Each public method but `close` is a step of the cluster test, and says what was seen."""
+    """The steps that install the operator as a new user would, by following the manual.
+
+    Each public method except `close` is a step of the cluster test, and returns a summary for the
+    table of results.
+    """
 
     def __init__(self, place):
         self._place = place
@@ -136,14 +143,14 @@ class FirstSteps:
                 assert sum_of("controller_runtime_reconcile_total", text) > 0
 
     def _fail_over(self, reader):
-        """End the leader, change dana's Secret, and wait until the next leader has applied it."""
+        """End the leader, change dana's password Secret, and wait until the new password works."""
         leader = self._operator.leader()
         (standby,) = {pod["name"] for pod in self._operator.pods()} - {leader}
         can_kill = isinstance(self._place, OwnCluster)
         if can_kill:
             self._place.kill(leader)
         ended = time.monotonic()
-        # Otherwise a killed container would start again in its Pod, and compete for the Lease.
+        # Delete the Pod, because a killed container would restart in it and compete for the Lease.
         self._operator.kubectl("delete", "pod", leader, "--timeout=120s")
         manifest, changed = reader.folder / "dana.yaml", password_of("dana")
         manifest.write_text(manifest.read_text().replace(PASSWORD, changed))
@@ -240,7 +247,11 @@ class FirstSteps:
         return f"adopted, added, disabled; {seen}; backed out, and no account changed"
 
     def _rebuild(self, reader, passwords):
-        """No file says that ida and jon have left, so only lldap can remember it."""
+        """Rebuild the cluster from the manifests, and check that people who left stay locked out.
+
+        ida is disabled with the plugin, and jon is deleted in lldap. Neither change is in the
+        manifests, so the new operator has to learn about both from lldap.
+        """
         reader.type("kubectl lldap disable ida")
         self._lldap.delete_user("jon")
         jon = ("get", "-n", "people", "lldapuser/jon")
@@ -291,7 +302,7 @@ class FirstSteps:
             (standby,) = {pod["name"] for pod in self._operator.pods()} - {leader}
             self._place.kill(leader)
             killed = time.monotonic()
-            # Otherwise the container would start again, and compete for the Lease.
+            # Delete the Pod, because the killed container would restart and compete for the Lease.
             self._operator.kubectl("delete", "pod", leader, "--wait=false")
             reader.type("kubectl lldap disable jon --output accounts")
             taken = time.monotonic() - killed

@@ -1,8 +1,10 @@
-"""`make gitops-test`: plays the GitOps guide with real Argo CD, Flux, API server and lldap.
+"""Runs `make gitops-test`, which tests the GitOps guide with real Argo CD, Flux and lldap.
 
-Arguments name Argo CD's cases to play, or `flux`. KUSTOMIZE_CONTROLLER is the path of Flux's
-program. No Pod runs: the operator is a process with the chart's settings and service account.
-Each tool gets a cluster of its own, and begins with the start page.
+Each argument is the name of an Argo CD case in cases.py, or `flux`. Flux is tested only if
+KUSTOMIZE_CONTROLLER is the path of its kustomize-controller.
+
+Each tool gets its own API server, on which an admin first follows docs/start.md. No Pods run there,
+so the operator is a local process that uses the chart's settings and service account.
 """
 
 import os
@@ -41,7 +43,10 @@ LOGS = ROOT / "build" / "gitops-test"
 
 
 def main(names):
-    """Print a table of the cases. Return 0 if all passed, or else 1 or what is missing."""
+    """Run the selected cases, and print a table of their results.
+
+    Return 0 if all cases passed, 1 if a case failed, or an error message if the test cannot start.
+    """
     assets = Path(os.environ.get(ASSETS_VARIABLE, "no assets"))
     manager = gomodules.find("kube-controller-manager", assets)
     if not (manager and KUBECTL and (assets / "kube-apiserver").exists() and LLDAP in VERSIONS):
@@ -68,7 +73,10 @@ def main(names):
 
 
 def after_the_start_page(assets, manager, stack, tool, new_app):
-    """Return servers that end with `stack`, and an admin who has moved in with kubectl."""
+    """Start an API server and lldap, and follow docs/start.md with Helm and kubectl.
+
+    Return the servers and the simulated admin. The servers stop when `stack` closes.
+    """
     folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="gitops-")))
     stack.callback(keep_logs, folder)
     cluster = stack.enter_context(Cluster(assets, start_seconds=SECONDS))
@@ -119,9 +127,10 @@ def play_argo_cd(new_site, cases):
 
         with site.start("argocd"):
             passed = [play_in_order(site.admin.steps_with_argo_cd())]
-        # These cases run side by side, so their single deletions would add up to a mass deletion.
+        # Turn off the guard against mass deletion. The cases run in parallel, so their separate
+        # deletions would add up and trigger the guard.
         stack.enter_context(site.start("cases", LLDAP_MASS_DELETION_THRESHOLD="0"))
-        # Most of a case is waiting for the deletion delay.
+        # Run the cases in parallel, because they mostly wait for the deletion delay to pass.
         with ThreadPoolExecutor(max_workers=4) as pool:
             passed += pool.map(lambda case: row(case.__name__, partial(play, case)), cases)
         passed.append(row("delete_the_operator", partial(delete_the_operator, cluster, operator)))
@@ -129,7 +138,10 @@ def play_argo_cd(new_site, cases):
 
 
 def play_in_order(steps):
-    """Stop at the first step that fails, because each builds on the one before."""
+    """Run the steps in order, and return whether all of them passed.
+
+    Stop at the first failure, because each step builds on the previous step.
+    """
     return all(row(step.__name__, step) for step in steps)
 
 
@@ -166,7 +178,10 @@ def running_operator(cluster, api, folder, url, name, **changed):
 
 
 def delete_the_operator(cluster, chart):
-    """Delete the Application of the chart, and one of the raw manifests."""
+    """Check that deleting the operator's Application keeps the namespace, Secret and CRDs.
+
+    This is checked both for the Helm chart and for the raw manifests.
+    """
     raw = Application(chart.api, chart.folder.with_name("raw-manifests"), "operator")
     raw.copy(DEPLOY, "deploy")
     raw.manifest["spec"]["source"]["path"] = "deploy/second-instance"
@@ -187,10 +202,10 @@ def delete_the_operator(cluster, chart):
 
 
 def row(name, case):
-    """Play a case, print its row, and return whether it passed."""
+    """Run a case, print its row of the results table, and return whether it passed."""
     try:
         result, seen = "passed", case()
-    except Exception:  # noqa: BLE001  the other cases go on
+    except Exception:  # noqa: BLE001 - a failed case must not stop the other cases
         traceback.print_exc()
         result, seen = "FAILED", f"logs are in {LOGS.relative_to(ROOT)}"
     say(f"| {name.replace('_', ' ')} | {result} | {seen} |")

@@ -30,7 +30,7 @@ PROJECT = {
 
 
 def start(stack, cluster, folder):
-    """Start Argo CD with the shipped health checks. Its processes end with `stack`."""
+    """Start Argo CD with the health checks from deploy/. It stops when `stack` closes."""
     cluster.make_namespace("argocd")
     secret = {
         "apiVersion": "v1",
@@ -88,7 +88,7 @@ def start(stack, cluster, folder):
 
 
 class Application(Repository):
-    """One of the shipped Applications, with a Git repository of its own in `folder`."""
+    """A sample Argo CD Application from deploy/gitops, with its own Git repository in `folder`."""
 
     def __init__(self, api, folder, sample):
         super().__init__(api, folder)
@@ -113,16 +113,18 @@ class Application(Repository):
         return self.api.call("GET", self._path).body.get("status", {})
 
     def wait_synced(self, health="Healthy", sync="Synced"):
-        """Wait until Argo CD has compared the last commit, is not syncing, and says so.
+        """Wait until Argo CD reports the given health and sync status for the last commit.
 
-        With `health` None, any health will do: no Pod runs here.
+        The last sync operation must also have succeeded. Pass `health=None` to accept any health. A
+        Deployment never becomes healthy in this test, because no Pods run.
         """
         head = self._git("rev-parse", "HEAD")
         looks = itertools.count(1)
 
         def look():
             if next(looks) % 30 == 0:
-                self.refresh()  # Argo CD does this itself only every few minutes
+                # Request a refresh, because Argo CD polls the repository only every few minutes.
+                self.refresh()
             status = self.status()
             seen = (
                 status.get("sync", {}).get("revision"),
@@ -135,7 +137,7 @@ class Application(Repository):
         wait(look)
 
     def verdicts(self):
-        """Return the health of each resource by its name, with the reason in its message."""
+        """Return a dict from each object's name to its health in Argo CD and the reason."""
         return {
             each["name"]: (health["status"], health.get("message", "").partition(":")[0])
             for each in self.status().get("resources", [])

@@ -1,4 +1,8 @@
-"""What docs/guides/gitops.md promises. Each case returns what it saw, for the table."""
+"""Scenarios that check the statements of docs/guides/gitops.md with a real Argo CD.
+
+Each case takes a `Team` (its own namespace and Git repository), and returns a summary for the table
+of results. The function's name selects the case on the command line.
+"""
 
 import time
 
@@ -44,7 +48,7 @@ def rename(team):
 
 
 def _another_application(team, namespace):
-    """Return an Application with bob's manifest, which is still to be committed."""
+    """Return a second Application whose repository has bob's manifest, not yet committed."""
     other = Application(team.api, team.app.folder.with_name(f"{team.name}-other"), "people")
     other.manifest["spec"]["destination"]["namespace"] = namespace
     bob = team.read("users/bob")
@@ -259,7 +263,11 @@ def health_verdicts(team):
 
 
 def stop_the_operator(team):
-    """No Pod runs here, so the other cases keep their operator."""
+    """Check that Argo CD scales the operator back up unless automatic sync is turned off.
+
+    Scaling the Deployment does not disturb the other cases, because their operator is a local
+    process and not a Pod.
+    """
     path = "/apis/apps/v1/namespaces/lldap-operator/deployments/lldap-operator"
 
     def replicas():

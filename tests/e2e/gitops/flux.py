@@ -1,4 +1,4 @@
-"""Runs Flux's kustomize-controller as a process, and plays source-controller for it."""
+"""Runs Flux's kustomize-controller as a local process, and simulates Flux's source-controller."""
 
 import datetime
 import hashlib
@@ -16,12 +16,12 @@ SAMPLES = DEPLOY / "gitops" / "flux"
 SOURCES = "source.toolkit.fluxcd.io"
 REPOSITORY = f"/apis/{SOURCES}/v1/namespaces/flux-system/gitrepositories/people"
 KUSTOMIZATION = "/apis/kustomize.toolkit.fluxcd.io/v1/namespaces/flux-system/kustomizations/people"
-# The controller watches these too, and does not start without their definitions.
+# kustomize-controller also watches these kinds, and does not start without their CRDs.
 UNUSED_SOURCES = {"OCIRepository": "ocirepositories", "Bucket": "buckets"}
 
 
 def start(stack, cluster, folder, program):
-    """Apply the shipped samples, and start the controller. It ends with `stack`."""
+    """Apply the Flux samples from deploy/, and run kustomize-controller until `stack` closes."""
     for kind, plural in UNUSED_SOURCES.items():
         cluster.kubectl("create", "-f", "-", text=json.dumps(_definition(kind, plural)))
     cluster.make_namespace("flux-system")
@@ -55,7 +55,10 @@ def _run(stack, command, log, environ=None):
 
 
 class Kustomization(Repository):
-    """The repository of the shipped Kustomization. Its commits are served until `stack` ends."""
+    """The Git repository that the sample Flux Kustomization syncs.
+
+    A local HTTP server serves an archive of each commit until `stack` closes.
+    """
 
     def __init__(self, stack, api, folder):
         super().__init__(api, folder)
@@ -66,7 +69,7 @@ class Kustomization(Repository):
         _run(stack, [sys.executable, "-m", "http.server", *options], folder.with_name("source.log"))
 
     def refresh(self):
-        """Write the last commit's archive into the status of the GitRepository."""
+        """Archive the last commit, and publish it as the GitRepository's `status.artifact`."""
         archive = self._archives / f"{self._git('rev-parse', 'HEAD')}.tar.gz"
         self._git("archive", f"--output={archive}", "HEAD")
         artifact = {

@@ -11,7 +11,10 @@ GUIDE = DOCS / "guides" / "gitops.md"
 
 
 def run_block(kubeconfig, *words, folder=None, **names):
-    """Run the one block of commands that has all `words`, with `names` replaced."""
+    """Run the shell block of the GitOps guide that contains all of `words`.
+
+    Each keyword in `names` is replaced with its value in the block's text first.
+    """
     commands = (block.text for block in blocks(GUIDE) if block.language == "sh")
     (text,) = (each for each in commands if all(word in each for word in words))
     for name, replacement in names.items():

@@ -1,4 +1,4 @@
-"""A Git repository that Argo CD or Flux syncs."""
+"""Provides a local Git repository for Argo CD or Flux to sync, and a polling helper."""
 
 import os
 import shutil
@@ -9,7 +9,7 @@ SECONDS = 240.0
 
 
 def wait(look, expected=True, seconds=SECONDS):
-    """Wait until `look()` returns `expected`. The failure shows what it returned last."""
+    """Poll until `look()` returns `expected`. On a timeout, fail with the last returned value."""
     deadline = time.monotonic() + seconds
     while (seen := look()) != expected:
         assert time.monotonic() < deadline, f"after {seconds:g} s: {seen!r}, not {expected!r}"
@@ -17,7 +17,11 @@ def wait(look, expected=True, seconds=SECONDS):
 
 
 class Repository:
-    """A subclass has `refresh`, which tells its tool of a commit, and `wait_synced`."""
+    """A local Git repository that a GitOps tool syncs.
+
+    A subclass provides `refresh`, which notifies Argo CD or Flux of a new commit, and
+    `wait_synced`, which waits until the tool has applied the commit.
+    """
 
     def __init__(self, api, folder):
         self.api, self.folder, self.name = api, folder, folder.name
@@ -28,7 +32,7 @@ class Repository:
         shutil.copytree(source, self.folder / name)
 
     def commit(self):
-        """Commit the working tree, and tell the tool as a webhook would."""
+        """Commit the working tree, and notify Argo CD or Flux as a webhook would."""
         self._git("add", "--all")
         self._git("commit", "--allow-empty", "--message=change")
         self.refresh()

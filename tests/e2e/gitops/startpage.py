@@ -1,4 +1,4 @@
-"""An admin follows docs/start.md with Helm and kubectl, and then lets Argo CD or Flux take over."""
+"""Test steps in which an admin follows docs/start.md, then lets Argo CD or Flux apply the files."""
 
 import shutil
 import time
@@ -26,7 +26,11 @@ SECRET = "svc-authelia-password"
 
 
 class GitOpsHandoverBed:
-    """Each step builds on the one before, and returns what it saw."""
+    """A simulated admin who moves the account manifests to Git and goes on using the plugin.
+
+    `steps_with_argo_cd` and `steps_with_flux` list the steps. Each step builds on the previous
+    step, and returns a summary for the table of results.
+    """
 
     def __init__(self, app, lldap, url, folder, kubeconfig):
         self.lldap, self._kubeconfig = lldap, kubeconfig
@@ -50,7 +54,8 @@ class GitOpsHandoverBed:
         (self._shell.folder / "values.yaml").write_text(VALUES)
         self.type(*(f"kubectl create namespace {name}" for name in (HOME, "people", "auth")))
         self.type(line_of_page("read "), line_of_page("create secret"))
-        self.type(line_of_page("helm upgrade").removesuffix(" --wait"))  # No Pod runs.
+        # Leave out --wait, because no Pods run here and Helm would wait until its timeout.
+        self.type(line_of_page("helm upgrade").removesuffix(" --wait"))
 
     def move_in(self):
         wait(lambda: self.type("kubectl -n people get lldapgroups").count("BuiltIn"), 3)
@@ -157,7 +162,11 @@ class GitOpsHandoverBed:
         return "the tool takes the object over: a group that is removed in Git goes"
 
     def prune_all_people(self):
-        """Git knows nothing of two leavers: dave is disabled, and erin deleted in lldap."""
+        """Check that pruning and restoring everyone's LldapUser changes no account.
+
+        Beforehand, dave is disabled with the plugin and erin is deleted in lldap. Git records
+        neither change, but both must stay without access until the admin runs `enable`.
+        """
         self.type("kubectl lldap disable dave")
         del self._passwords["dave"]
         self._web_ui.ask('mutation {deleteUser(userId: "erin") {ok}}')

@@ -1,4 +1,4 @@
-"""A copy of docs/examples/gitops/people that Argo CD syncs, and its accounts in the real lldap."""
+"""Gives each Argo CD case its own copy of docs/examples/gitops/people, and checks lldap."""
 
 import re
 import secrets
@@ -19,9 +19,11 @@ GROUPS = "query($u: String!) {user(userId: $u) {groups {displayName}}}"
 
 
 class Team:
-    """Works in the namespace `name`. Cases share one lldap, so names there begin with it too.
+    """The namespace, Git repository and lldap accounts of a single Argo CD case.
 
-    Methods take the short names of the example, such as alice and developers.
+    All cases share an lldap server, so usernames and group names in lldap are prefixed with the
+    name of the namespace. Methods take the example's names without that prefix, such as alice and
+    developers.
     """
 
     def __init__(self, api, lldap, folder, kubeconfig):
@@ -84,7 +86,7 @@ class Team:
         self.app.wait_synced(**expected)
 
     def start(self):
-        """Sync for the first time, let bob choose a password, and return the uuids."""
+        """Sync for the first time, set bob's password, and return the team's uuids in lldap."""
         self.sync()
         session = self.by_hand.session
         answers = session.register(
@@ -111,6 +113,6 @@ class Team:
         wait(self.bob_logs_in, expected=False)
 
     def assert_nothing_lost(self, uuids):
-        """Check that the same accounts and groups exist, with both people in their group."""
+        """Assert that alice and bob are in `developers`, and that no uuid has changed."""
         wait(lambda: all("developers" in self.groups(user) for user in ("alice", "bob")))
         assert self.uuids() == uuids

@@ -1,6 +1,7 @@
-"""What Flux leaves of changes made with kubectl, and the samples, on a real API server.
+"""Tests which kubectl edits survive a Flux sync, and that the GitOps samples are valid.
 
-No Flux runs here. `flux_applies` makes the two requests that kustomize-controller 1.9 makes.
+The tests use a real API server, but do not run Flux. Instead, `flux_applies` makes the two requests
+that kustomize-controller 1.9 makes.
 """
 
 import pytest
@@ -40,7 +41,11 @@ def union(fields, more):
 
 
 def flux_applies(cluster, manifest):
-    """Take over the fields of every manager named kubectl…, apply, and return the object."""
+    """Apply `manifest` as Flux would, and return the resulting object.
+
+    Flux first takes over the fields of every field manager whose name starts with "kubectl". Its
+    server-side apply then removes any of these fields that the manifest does not have.
+    """
     path = path_of(manifest)
     with cluster.api() as api:
         entries = api.call("GET", path).body["metadata"].get("managedFields", [])
@@ -62,7 +67,7 @@ def flux_applies(cluster, manifest):
 
 @pytest.fixture
 def bob(cluster):
-    """The example's manifest, which Flux has applied."""
+    """Apply the example's LldapUser bob as Flux would, and yield the manifest."""
     manifest = one(build("../docs/examples/gitops"), "LldapUser", "bob")
     flux_applies(cluster, manifest)
     yield manifest
@@ -83,13 +88,15 @@ def from_the_guide(cluster, *words):
         (["label", f"{GROUP}/lldap-instance=team"], "/lldap-instance: team"),
     ],
 )
-def test_a_change_by_kubectl_stays_only_with_the_field_manager(cluster, bob, command, trace, flags):
+def test_kubectl_edit_survives_flux_sync_only_with_flux_field_manager_flag(
+    cluster, bob, command, trace, flags
+):
     verb, *change = command
     cluster.kubectl("-n", "people", verb, "lldapuser", "bob", *change, *flags)
     assert (trace in yaml.safe_dump(flux_applies(cluster, bob))) == bool(flags)
 
 
-def test_the_lock_out_of_the_guide_lasts_until_kubectl_removes_it(cluster, bob):
+def test_disabling_user_with_kubectl_survives_flux_syncs_until_field_is_unset(cluster, bob):
     from_the_guide(cluster, '"disabled": true')
     committed = bob | {"spec": bob["spec"] | {"disabled": True}}
     for in_git in (bob, committed, bob):
@@ -98,14 +105,14 @@ def test_the_lock_out_of_the_guide_lasts_until_kubectl_removes_it(cluster, bob):
     assert "disabled" not in flux_applies(cluster, bob)["spec"]
 
 
-def test_no_lock_out_lasts_against_a_value_in_git(cluster, bob):
+def test_flux_undoes_disabling_with_kubectl_when_git_has_disabled_false(cluster, bob):
     bob["spec"]["disabled"] = False
     flux_applies(cluster, bob)
     from_the_guide(cluster, '"disabled": true')
     assert flux_applies(cluster, bob)["spec"]["disabled"] is False
 
 
-def test_flux_scales_the_operator_up_again_but_keeps_the_suspension_of_the_guide(cluster):
+def test_flux_sync_undoes_scaling_to_zero_but_keeps_kustomization_suspended(cluster):
     deployment = one(build("operator"), "Deployment")
     (kustomization,) = documents(DEPLOY / "gitops" / "flux" / "operator-kustomization.yaml")
     for manifest in (deployment, kustomization):
@@ -116,7 +123,7 @@ def test_flux_scales_the_operator_up_again_but_keeps_the_suspension_of_the_guide
     assert flux_applies(cluster, kustomization)["spec"]["suspend"] is True
 
 
-def test_the_samples_fit_the_crds_of_argo_cd_and_flux(cluster):
+def test_gitops_samples_pass_validation_against_argo_cd_and_flux_crds(cluster):
     files = [f"--filename={file}" for file in SAMPLES]
     options = ("--server-side", "--dry-run=server", "--validate=strict", "--output=name")
     ran = cluster.kubectl("apply", *options, *files)

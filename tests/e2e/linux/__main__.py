@@ -1,7 +1,8 @@
-"""`make linux-test` and `make applications-test`: real programs, set up from the manual's pages.
+"""Runs `make linux-test` and `make applications-test`, which test the manual with real programs.
 
-The programs come from a Debian of their own in the user's cache. They run in new mount, network and
-process namespaces, so the logins of this machine are never touched and nothing outlives the test.
+The programs run in a Debian chroot that is kept in the user's cache folder. The tests run in new
+mount, network and PID namespaces, so they do not affect logins on the host, and no process outlives
+them.
 """
 
 import argparse
@@ -23,7 +24,10 @@ NAMESPACES = ("unshare", "--mount", "--net", "--pid", "--fork", "--kill-child", 
 
 
 def install_debian():
-    """Put Debian into the cache, unless it is there with the same packages. Raises ToolError."""
+    """Install Debian into the cache folder, unless it is already there with the same packages.
+
+    Raise ToolError if debootstrap is missing.
+    """
     names = ",".join(name for each in PACKAGES.values() for name in each)
     done = DEBIAN / "installed"
     if done.exists() and done.read_text() == names:
@@ -51,7 +55,7 @@ def main():
     except ToolError as error:
         return str(error)
     pytest = [sys.executable, "-m", "pytest", Path(__file__).with_stem(arguments.tests), *options]
-    # The shell stays process 1, which reaps the orphans of sshd.
+    # The final `exit` keeps the shell running as PID 1, so that it reaps sshd's orphaned processes.
     script = 'ip link set lo up && "$@"; exit $?'
     return subprocess.run([*NAMESPACES, "sh", "-c", script, "sh", *pytest], check=False).returncode
 

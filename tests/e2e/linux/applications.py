@@ -1,4 +1,8 @@
-"""A person's life in applications that follow the recipes. Run by `make applications-test`."""
+"""Tests how Gitea, Postfix and Dovecot react when an account is changed, disabled or deleted.
+
+The applications are set up as docs/guides/application-recipes.md describes. Run these tests with
+`make applications-test`.
+"""
 
 import imaplib
 
@@ -20,7 +24,7 @@ def admin(stack, tmp_path):
 
 @pytest.fixture
 def password(admin):
-    """carol has joined, as an admin."""
+    """Create the user carol in the groups `family` and `lldap_admin`, and return her password."""
     return admin.create_user("carol", FIRST, "family,lldap_admin")
 
 
@@ -40,7 +44,9 @@ class TestGitea:
         assert laptop.access() == EVERYTHING
         return laptop
 
-    def test_a_first_login_by_address_does_not_tie_the_account_to_it(self, admin, password):
+    def test_new_user_with_reused_email_cannot_log_in_to_previous_owners_gitea_account(
+        self, admin, password
+    ):
         first_login = gitea.account_of(FIRST, password)
         assert gitea.account_of("carol", password) == "carol"
         assert gitea.account_of(FIRST, password) == "carol"
@@ -53,7 +59,9 @@ class TestGitea:
         assert gitea.account_of("carol", password) == gitea.account_of(SECOND, password) == "carol"
         assert first_login is None
 
-    def test_the_upgrade_page_frees_an_account_that_is_tied_to_an_address(self, machine, password):
+    def test_gitea_account_created_by_email_login_works_after_login_name_is_corrected(
+        self, machine, password
+    ):
         update = "gitea admin auth update-ldap --id 1"
         gitea.run(machine, f"{update} --user-filter '(|(uid=%[1]s)(mail=%[1]s))'")
         assert gitea.account_of(FIRST, password) == "carol"
@@ -65,7 +73,14 @@ class TestGitea:
         gitea.api("PATCH", "/admin/users/carol", source_id=1, login_name="carol")
         assert gitea.account_of("carol", password) == "carol"
 
-    def test_access_ends_and_returns_with_the_sync(self, admin, machine, password, laptop):
+    def test_disabled_user_loses_gitea_session_token_and_key_only_after_user_sync(
+        self, admin, machine, password, laptop
+    ):
+        """Gitea's user sync also applies the loss of admin rights and a move to the recycle bin.
+
+        Until the sync, a locked-out user's session, token and SSH key keep working. They work again
+        after the user has been enabled or restored and Gitea has synced.
+        """
         tasks = {each["name"]: each["schedule"] for each in gitea.api("GET", "/admin/cron")}
         assert tasks["sync_external_users"] == "@every 10m"
 
@@ -92,7 +107,7 @@ class TestGitea:
         assert gitea.Device(machine, "desktop", "carol", password).access() == EVERYTHING
 
     @pytest.mark.parametrize(("user", "address"), [("carol", SECOND), ("cleo", FIRST)])
-    def test_a_newcomer_lets_a_leaver_in_unless_the_account_is_cleared(
+    def test_reusing_username_or_email_revives_leavers_access_until_gitea_account_is_deleted(
         self, admin, machine, laptop, user, address
     ):
         admin.disable("carol")
@@ -112,7 +127,7 @@ class TestGitea:
         assert not laptop.access()
         assert laptop.get_with_token("/user").status_code == 401
 
-    def test_after_a_rotation_a_leaver_stays_until_gitea_has_the_new_password(
+    def test_disabled_user_keeps_access_until_gitea_gets_rotated_bind_password(
         self, admin, machine, laptop
     ):
         rotated = admin.rotate("gitea")
@@ -134,7 +149,13 @@ class TestMail:
         assert mail.inbox(FIRST, password) == mail.inbox("carol", password) == {"welcome"}
         return mail
 
-    def test_a_mailbox_stays_with_its_person(self, admin, machine, mail, password):
+    def test_user_keeps_mailbox_after_email_change_reenabling_and_restore(
+        self, admin, machine, mail, password
+    ):
+        """While the user is locked out, new mail and new logins are refused.
+
+        An IMAP session that is already open keeps working until `doveadm kick` ends it.
+        """
         admin.edit("carol", email=SECOND, groups=["family"])
         assert (mail.send(FIRST), mail.send(SECOND, "moved")) == (550, 250)
         assert mail.inbox(FIRST, password) is None
@@ -151,7 +172,7 @@ class TestMail:
             assert mail.send(SECOND, "welcome") == 250
             assert mail.inbox(SECOND, password) == {"welcome", "moved"}
 
-    def test_an_alias_takes_a_leavers_mail(self, admin, machine, mail):
+    def test_postfix_alias_forwards_mail_of_disabled_user(self, admin, machine, mail):
         cleos = admin.create_user("cleo", SECOND)
         machine.run(f"postconf virtual_alias_maps=inline:{{{FIRST}={SECOND}}}")
         mail.reload()
@@ -159,7 +180,9 @@ class TestMail:
         assert mail.send(FIRST, "forwarded") == 250
         assert mail.inbox("cleo", cleos) == {"forwarded"}
 
-    def test_only_a_username_inherits_a_mailbox_unless_it_is_moved(self, admin, machine, mail):
+    def test_new_user_inherits_old_mailbox_by_reusing_username_but_not_email(
+        self, admin, machine, mail
+    ):
         admin.disable("carol")
         admin.purge("carol")
         cleos = admin.create_user("cleo", FIRST)
@@ -171,9 +194,12 @@ class TestMail:
         machine.run(f"mv {MAILBOXES}/carol /root/former-carol")
         assert mail.inbox("carol", namesakes) == set()
 
-    def test_after_a_rotation_mail_waits_for_the_new_password(self, admin, mail, password):
+    def test_mail_is_deferred_until_mail_server_gets_rotated_bind_password(
+        self, admin, mail, password
+    ):
         rotated = admin.rotate("mail")
-        mail.reload()  # An open connection outlasts its password.
+        # Force new LDAP connections, because an open connection survives a password change.
+        mail.reload()
         assert (mail.send(FIRST), mail.inbox("carol", password)) == (451, None)
 
         mail.write_settings(rotated)

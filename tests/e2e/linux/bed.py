@@ -1,4 +1,4 @@
-"""What the one admin does in a person's life, with the plugin, kubectl and a real lldap."""
+"""Simulates an admin who creates, edits, disables and deletes accounts in a real lldap."""
 
 from base64 import b64decode
 
@@ -16,14 +16,20 @@ NEWEST_RELEASE = max((each for each in VERSIONS if each[0].isdigit()), default="
 
 
 class AccountLifecycleBed:
-    """Has adopted alice and her group `family` into the folder `accounts`."""
+    """A real lldap and an operator, with methods for an admin's plugin and kubectl commands.
+
+    At the start, the account alice and her group `family` have been adopted, and their manifests
+    are in the folder `accounts`.
+    """
 
     def __init__(self, stack, folder, version, **lldap_settings):
         self.lldap = LldapProcess(version, stack, LDAP_PORT=3890, **lldap_settings)
         self.bed = stack.enter_context(real_bed(self.lldap.url, None))
         web_ui = LldapAdmin(self.bed)
         web_ui.make_user("alice")
-        web_ui.add("alice", ADMINS)  # The deletion of the last admin would be held.
+        # Make alice an admin. Otherwise a test's user could be the last admin, and the operator
+        # would hold back that user's deletion.
+        web_ui.add("alice", ADMINS)
         web_ui.make_group("family", "alice")
         self.reader = stack.enter_context(walk(folder, setup="installed", bed=self.bed))
         self._accounts = self.reader.shell.folder / "accounts"
@@ -78,7 +84,10 @@ class AccountLifecycleBed:
         return self.password(user)
 
     def move_to_bin(self, user):
-        """Delete the object, but keep its file."""
+        """Delete the LldapUser, and wait until its account is in the recycle bin.
+
+        The manifest file is kept, so that `restore` can apply it again.
+        """
         self._kubectl(f"delete -f {self._file(user)}")
         oneadmin.wait(self.bed, oneadmin.PAST_THE_DELAY)
         assert user in oneadmin.in_bin(self.bed)

@@ -1,3 +1,5 @@
+"""Provides the Debian chroot (`machine`) in which the Linux tests run their programs."""
+
 from contextlib import ExitStack
 
 import pytest

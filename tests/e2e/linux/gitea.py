@@ -1,4 +1,4 @@
-"""Gitea, set up as its recipe says, and what a person holds in it."""
+"""Starts Gitea with the settings from the manual, and checks a user's access to a repository."""
 
 import requests
 
@@ -40,12 +40,12 @@ def api(method, path, login=LOCAL_ADMIN, **body):
 
 
 def account_of(name, password):
-    """Return the username of the account that a login leads to, or None."""
+    """Log in to Gitea, and return the account's username, or None if the login is refused."""
     return request("GET", "/api/v1/user", auth=(name, password)).json().get("login")
 
 
 def sync():
-    """Run the scheduled task now. Gitea answers when it has ended."""
+    """Run Gitea's LDAP user sync now. Gitea responds only after the sync has finished."""
     api("POST", "/admin/cron/sync_external_users")
 
 
@@ -64,7 +64,7 @@ def start(machine, password):
 
 
 class Device:
-    """A person's computer, with a browser's session, a token and an SSH key."""
+    """A user's computer, which has a Gitea browser session, an API token and an SSH key."""
 
     def __init__(self, machine, name, user, password):
         self._machine, self._name, self._user = machine, name, user
@@ -78,7 +78,7 @@ class Device:
         return request("GET", f"/api/v1{path}", headers=headers)
 
     def access(self):
-        """Return the means by which it can read its person's private repository `diary`."""
+        """Return which of "session", "token" and "key" can read the user's repository `diary`."""
         path = f"{self._user}/diary"
         ssh = f"{SSH} -oBatchMode=yes -p 2222 -i /root/{self._name} git@127.0.0.1"
         works = {

@@ -1,4 +1,7 @@
-"""Who can log in over SSH on a machine that follows the Linux guide. Run by `make linux-test`."""
+"""Tests SSH logins on a machine that is set up as the Linux guide (docs/guides/posix.md) says.
+
+Each test runs with SSSD and with nslcd. Run these tests with `make linux-test`.
+"""
 
 import time
 
@@ -23,7 +26,7 @@ def version():
 
 @pytest.fixture
 def admin(stack, tmp_path, machine, version):
-    """The admin has followed the guide in the cluster, and given lldap a certificate."""
+    """Start lldap with LDAPS, follow the guide's steps for the cluster, and return the admin."""
     authority = Authority("home")
     authority.issue(tmp_path / "tls.crt", tmp_path / "tls.key", host=HOST)
     machine.write("/etc/ssl/certs/ca-certificates.crt", authority.pem.decode())
@@ -32,7 +35,7 @@ def admin(stack, tmp_path, machine, version):
     admin = AccountLifecycleBed(stack, tmp_path, version, **ldaps)
     name, value = paste(LINUX_GUIDE, "LLDAP_GROUP_OBJECT_CLASSES").split("=")
     oneadmin.restart(admin.bed, **{name: value})
-    # The guide says to skip this command, because `family` was adopted.
+    # Skip `create group`, as the guide says to do when the group `family` is already adopted.
     admin.reader.shell.replacements[paste(LINUX_GUIDE, "kubectl lldap create group")] = ""
     admin.reader.go(LINUX_GUIDE, stop="## 3. Configure the machine")
     return admin
@@ -47,7 +50,7 @@ def sshd(request, machine, admin):
 
 @pytest.fixture
 def give_key(admin, machine, sshd):
-    """Return a function that gives a person the guide's attributes, with one new SSH key."""
+    """Return a function that sets a user's POSIX attributes and a newly generated SSH key."""
 
     def give(user, key, number="5002"):
         public_key = machine.new_key(key)
@@ -68,7 +71,7 @@ def give_key(admin, machine, sshd):
 
 @pytest.fixture
 def password(admin, sshd, give_key):
-    """carol has joined `family` and `admins`, and has logged in with her laptop's key."""
+    """Create carol in `family` and `admins`, with the SSH key `laptop`, and return her password."""
     admin.bed.group("admins", "people", attributes=accounts.attributes(gidnumber=["6000"]))
     password = admin.create_user("carol", "carol@example.org", "family,admins")
     give_key("carol", "laptop")
@@ -76,11 +79,17 @@ def password(admin, sshd, give_key):
     return password
 
 
-def test_a_life_from_joining_to_a_newcomer_with_the_same_name(
+def test_ssh_access_follows_key_change_disabling_restore_and_username_reuse(
     admin, machine, sshd, give_key, password
 ):
+    """Follow carol's account from a change of key to its deletion.
+
+    She cannot log in while she is disabled or in the recycle bin, and keeps her files when she
+    returns. New users who reuse her email address or her username start with an empty home folder.
+    """
     assert sshd.with_password("carol", password, "echo hers > diary; pwd") == "/home/carol"
-    # SSSD trusts its cache more while the person has a session.
+    # Keep a session open during the test, because SSSD relies more on its cache for a user who
+    # is logged in.
     session, process_id = sshd.open_session("carol", "laptop")
 
     admin.edit("carol", email="c@example.org", groups=["family"])
@@ -118,9 +127,10 @@ def test_a_life_from_joining_to_a_newcomer_with_the_same_name(
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-def test_only_an_enabled_member_logs_in_and_gets_no_group_from_the_bin(
+def test_ssh_login_is_refused_when_user_is_disabled_expired_or_not_in_group(
     admin, machine, sshd, password
 ):
+    """Also check the guide's sample output, and that a group in the recycle bin is not granted."""
     lines = paste(LINUX_GUIDE, "$ getent passwd mia").splitlines()
     for line, output in zip(lines[::2], lines[1::2], strict=True):
         assert machine.run(line.removeprefix("$ ")) == f"{output}\n"
@@ -142,13 +152,13 @@ def test_only_an_enabled_member_logs_in_and_gets_no_group_from_the_bin(
     admin.bed.delete("LldapGroup", "admins", "people")
     oneadmin.wait(admin.bed, oneadmin.PAST_THE_DELAY)
     assert "admins" in oneadmin.in_bin(admin.bed)
-    # SSSD asks lldap again at a login, but not more often than every few seconds.
+    # Retry the login, because SSSD refreshes a user's groups at most every few seconds.
     wait_until(lambda: sshd.with_key("carol", "laptop", "id -G") == "5000", "she loses it", 60)
     assert machine.run("id -G carol") == "5000\n"
 
 
 @pytest.mark.usefixtures("password")
-def test_requiring_the_primary_group_instead_lets_a_disabled_person_in(admin, machine, sshd):
+def test_disabled_user_can_log_in_when_sshd_only_requires_primary_group(admin, machine, sshd):
     machine.write("/etc/ssh/sshd_config.d/groups.conf", "AllowGroups family\n")
     sshd.configure(admin.password("svc-nas"), access_rule=False)
     admin.disable("carol")
@@ -156,7 +166,7 @@ def test_requiring_the_primary_group_instead_lets_a_disabled_person_in(admin, ma
 
 
 @pytest.mark.usefixtures("password")
-def test_without_lldap_or_its_rotated_password_only_sssd_admits_a_leaver(admin, sshd):
+def test_sssd_but_not_nslcd_admits_disabled_user_when_lldap_cannot_be_queried(admin, sshd):
     rotated = admin.rotate("nas")
     admin.disable("carol")
     admin.lldap.stop()

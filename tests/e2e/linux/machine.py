@@ -1,4 +1,4 @@
-"""A Debian machine in a chroot."""
+"""Provides a disposable Debian chroot in which the tests run servers and shell commands."""
 
 import os
 import socket
@@ -23,7 +23,10 @@ SECONDS = 120.0
 
 
 class Machine:
-    """Its files are an overlay in memory. They and its servers end with `stack`."""
+    """A Debian chroot whose file changes go to an in-memory overlay.
+
+    When `stack` closes, the servers are stopped and the changes are discarded.
+    """
 
     def __init__(self, stack: ExitStack, place: Path):
         is_alone = [name for _, name in socket.if_nameindex() if name.startswith(("e", "w"))] == []
@@ -54,7 +57,7 @@ class Machine:
 
     @contextmanager
     def running(self, line, user="root", **options):
-        """Yield the process of a line for the machine's shell."""
+        """Start the shell command `line` in the chroot, and yield its process."""
         command = ["chroot", f"--userspec={user}", self.root, "sh", "-c", line]
         options |= {"env": ENVIRON | {"USER": user}, "stdin": subprocess.PIPE, "text": True}
         with subprocess.Popen(command, **options) as process:
@@ -64,14 +67,14 @@ class Machine:
                 process.terminate()
 
     def run(self, line, user="root", *, check=True):
-        """Return what the line prints on the machine."""
+        """Run the shell command `line` in the chroot, and return its stdout."""
         with self.running(line, user, stdout=subprocess.PIPE) as process:
             output, _ = process.communicate(timeout=SECONDS)
         assert not (check and process.returncode), output
         return output
 
     def restart(self, line, user="root", *, port=None):
-        """Start a server, in place of the one that the same line has started."""
+        """Start a server with the command `line`, or restart the server if it already runs."""
         server = self._servers.setdefault(line, self.stack.enter_context(ExitStack()))
         server.close()
         server.enter_context(self.running(f"exec {line}", user))

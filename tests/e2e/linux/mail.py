@@ -1,4 +1,4 @@
-"""Postfix and Dovecot, set up as their recipes say."""
+"""Starts Postfix and Dovecot with the settings from the manual, and sends and reads mail."""
 
 import imaplib
 import re
@@ -58,7 +58,10 @@ class MailServer:
         self._machine.run("postfix stop && postfix start && doveadm reload")
 
     def send(self, address, subject="refused"):
-        """Return Postfix's answer to the recipient, after the delivery if there is one."""
+        """Send a message to `address`, and return Postfix's SMTP status code for the recipient.
+
+        If Postfix accepts the message, wait until it has been delivered.
+        """
         with smtplib.SMTP("127.0.0.1", local_hostname="localhost", timeout=SECONDS) as client:
             try:
                 client.sendmail("", address, f"Subject: {subject}\n\n")
@@ -77,7 +80,7 @@ class MailServer:
             client.shutdown()
 
     def inbox(self, name, password):
-        """Return the subjects that a new login can read, or None if it is refused."""
+        """Log in over IMAP, and return the subjects in the inbox, or None if the login fails."""
         try:
             with self.session(name, password) as client:
                 return subjects(client)

@@ -1,4 +1,4 @@
-"""The settings and commands of the manual, with what the reader fills in."""
+"""Reads settings and commands from the manual's pages, and fills in their placeholders."""
 
 import re
 
@@ -10,7 +10,10 @@ RECIPES = DOCS / "guides/application-recipes.md"
 
 
 def paste(page, start, password=""):
-    """Return the page's one block, or command within a sentence, that starts like this."""
+    """Return the page's code block or inline command that begins with `start`.
+
+    The example base DN is replaced with the test's base DN, and PASSWORD with `password`.
+    """
     texts = [each.text for each in blocks(page)] + re.findall("`([^`]+)`", prose(page))
     (text,) = (each for each in texts if each.startswith(start))
     return text.replace("dc=example,dc=org", BASE).replace("PASSWORD", password)

@@ -1,4 +1,4 @@
-"""An SSH server with SSSD or nslcd, set up as the Linux guide says."""
+"""Starts sshd with SSSD or nslcd, configured as the Linux guide says, and tries SSH logins."""
 
 import re
 import subprocess
@@ -22,10 +22,11 @@ class Sshd:
         machine.run(paste(LINUX_GUIDE, "pam-auth-update"))
         if service == "nslcd":
             machine.run("sed -Ei 's/^(passwd|group|shadow):.*/& ldap/' /etc/nsswitch.conf")
-        machine.run("mkdir -p /run/sshd")  # On a real machine, systemd does this.
+        # sshd needs this folder, which systemd would create on a real machine.
+        machine.run("mkdir -p /run/sshd")
 
     def configure(self, password, *, access_rule=True):
-        """Write the guide's files, and restart the service and sshd."""
+        """Write the guide's configuration files, and restart SSSD or nslcd, and then sshd."""
         machine = self._machine
         for path in FILES[self.service]:
             text = paste(LINUX_GUIDE, f"# {path}", password)
@@ -40,7 +41,7 @@ class Sshd:
         self._machine.restart(DAEMONS[self.service])
 
     def with_key(self, user, key, line="id -u"):
-        """Return what the line prints in a new session, or nothing if the login is refused."""
+        """Log in over SSH with `key`, and return the output of `line`, or "" if refused."""
         return self._machine.run(_ssh_with_key(user, key, line), check=False).strip()
 
     def with_password(self, user, password, line="id -u"):
@@ -48,7 +49,7 @@ class Sshd:
         return self._machine.run(ssh, check=False).strip()
 
     def open_session(self, user, key):
-        """Return the client of a session that stays open, and the id of its process."""
+        """Open a lasting SSH session, and return the ssh client and the remote process's id."""
         line = "exec " + _ssh_with_key(user, key, "echo $$; exec cat")
         running = self._machine.running(line, stdout=subprocess.PIPE)
         client = self._machine.stack.enter_context(running)
