@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from kubernetes.client import ApiClient
 
 MAX_BYTES: Final = 512 * 1024 * 1024
-"""The default size limit of a response body. A list of 100,000 large objects stays below it."""
+"""The default size limit of a response body. It allows a list of 100,000 objects of 5 KiB each."""
 
 MAX_TOKEN_CHARACTERS: Final = 2**20
 """The longest token that is sent. The API server accepts at most 1 MiB of request headers."""

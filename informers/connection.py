@@ -48,8 +48,8 @@ class Endpoint:
 
     def __init__(self, server: Server, pool_size: int) -> None:
         self.server = server
-        # Each connection remembers the epoch in which it was opened. Replacing this object keeps
-        # all existing connections from being reused.
+        # Each connection remembers the value that `epoch` had when the connection was opened.
+        # Assigning a new value keeps all existing connections from being reused.
         self.epoch = object()
         self._tls: ssl.SSLContext | None = None
         self._pool = _pool_manager(server, pool_size).connection_from_url(server.url.url)

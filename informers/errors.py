@@ -10,8 +10,8 @@
     ├── StreamClosed         this process closed the watch
     └── GarbledStream        the watch contains an invalid line
 
-ConnectionFailed and DeadlineExceeded have a `sent` attribute. If it is False, the server did not
-receive the request.
+ConnectionFailed and DeadlineExceeded have a `sent` attribute. If it is False, the request cannot
+have taken effect. If it is True, the server may have executed the request.
 """
 
 import datetime

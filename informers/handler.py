@@ -135,9 +135,10 @@ class Registration:
         self._stopped = True
 
     def enqueue_locked(self, found: Iterable[Notification | None]) -> bool:
-        """Queue the notifications in `found`, and return whether the handler needs to be woken.
+        """Queue the notifications in `found`, unless the registration has been stopped.
 
-        That is the case if something was queued and no older notification is still waiting.
+        Returns True if something was queued and no older notification is still waiting. This method
+        does not call the callback that was set with `on_pending`.
         """
         new = () if self._stopped else tuple(found)
         self._pending.extend(new)

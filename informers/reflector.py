@@ -132,8 +132,8 @@ class Reflector:
     order. No API error stops the reflector. It stores the error in `last_error`, waits and retries.
 
     The first list may be served from the API server's cache, and later lists request the latest
-    state. They do not pass the last known resourceVersion, because together with a `limit` that
-    would return exactly that old state.
+    state. A later list does not send the last known resourceVersion, because the API server would
+    respond to a request with both a version and a `limit` with exactly that old state.
 
     Before each watch, the reflector reads the server's current resourceVersion. If that is lower
     than the last known version, etcd was restored from a backup. A watch would then deliver no
@@ -418,7 +418,7 @@ def kind_of(error: ApiFailure) -> StatusKind | None:
 def _keeps_version(error: ApiFailure) -> bool:
     """Return whether the watch can resume from the last resourceVersion, without a new list.
 
-    This includes HTTP 429, because a list would add load to a server that is already overloaded.
+    The watch also resumes after HTTP 429, because a list would add load to an overloaded server.
     """
     return (
         isinstance(error, EndOfStream | ConnectionFailed)

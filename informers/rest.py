@@ -30,7 +30,7 @@ METADATA_LIST: Final = "application/json;as=PartialObjectMetadataList;v=v1;g=met
 METADATA_ONE: Final = "application/json;as=PartialObjectMetadata;v=v1;g=meta.k8s.io"
 
 NO_ANSWER: Final = "<error>"
-"""The value of the metrics label `code` for a request that got no response."""
+"""The value of the metrics label `code` for a request whose response was not read completely."""
 
 
 class PatchType(enum.StrEnum):
@@ -57,8 +57,8 @@ class RestMetrics(Protocol):
     ) -> None:
         """Record one request to the API server.
 
-        `code` is the HTTP status, or ``<error>`` if there was no response. A watch is recorded when
-        its headers arrive.
+        `code` is the HTTP status, or ``<error>`` if the response was missing, incomplete or too
+        large. A watch is recorded when its headers arrive.
         """
 
 
@@ -77,8 +77,8 @@ class RestClient:
     - UnexpectedAnswer for a 2xx response whose body is not a JSON object;
     - any exception that the `fence` callback raises.
 
-    `fence` is called just before each write is sent, and stops the write by raising. This keeps a
-    leader that has lost its lease from writing.
+    `fence` is called just before each write is sent, and stops the write by raising. For example,
+    the operator uses it to keep a leader that has lost its lease from writing.
     """
 
     def __init__(
