@@ -167,7 +167,7 @@ def _confirm(servers: Servers, held: Sequence[Held]) -> None:
     """Confirm the held deletions, by updating the recycle bin attribute of each account or group.
 
     The operator carries out the deletions later. If a new object has restored an entry meanwhile,
-    the operator ignores this attribute, because it contains the uid of the deleted object.
+    the operator ignores the attribute, because the uid in the attribute is not the new owner's uid.
     """
     complain(servers.describe())
     for entry, state in held:
@@ -190,8 +190,8 @@ def _confirm(servers: Servers, held: Sequence[Held]) -> None:
 def _request_full_refresh(servers: Servers) -> None:
     """Make the operator read all of lldap now, by annotating the LldapGroup of lldap_admin.
 
-    The operator's regular poll skips the attributes of accounts with photos, so it could miss a
-    confirmation until the next resync.
+    The operator's polls read the attributes of accounts with photos less often than other data, so
+    the operator could otherwise notice a confirmation late.
     """
     path = Kube(servers.rest).path(LLDAP_GROUP.kind, *admin_group_key(servers.settings).split("/"))
     body = {"metadata": {"annotations": {RECONCILE_AT_ANNOTATION: servers.clock.now().isoformat()}}}

@@ -197,7 +197,7 @@ def command_first(words: Sequence[str]) -> list[str]:
     """Move leading --context, --kubeconfig and --namespace options behind the command.
 
     For example, `--context prod doctor` becomes `doctor --context prod`. Return an empty list if
-    there is no command.
+    `words` contains nothing but those options.
     """
     start = 0
     while start < len(words):

@@ -50,8 +50,9 @@ Say = Callable[[str], None]
 
 def main(arguments: argparse.Namespace, servers: Servers) -> int:
     """Run the command and return its exit code. Raises ConfigError."""
-    # Take the settings from the operator's Deployment only for `kubectl lldap`, or on request.
-    # Scripts run `lldap-operator release` without LLDAP_URL, and expect it to leave lldap alone.
+    # Take the settings from the operator's Deployment only for `kubectl lldap`, or if the user gave
+    # --operator-namespace. Scripts run `lldap-operator release` without LLDAP_URL, and expect it to
+    # leave lldap alone.
     if arguments.program == PLUGIN or arguments.operator_namespace:
         try:
             servers.use_operator()
@@ -140,8 +141,9 @@ def _is_missing(rest: RestClient, namespace: str | None) -> bool:
 class Release:
     """Releases the objects of one operator instance, and their accounts and groups in lldap.
 
-    A `namespace` of None selects all namespaces. `moved` selects only objects whose instance label
-    now names another instance. `only` selects a single object by its kind and name.
+    A `namespace` of None selects all namespaces. `only` selects a single object by its kind and
+    name. `moved` selects the objects whose instance label now names another instance, together with
+    the LldapMemberships that were generated for those objects.
 
     `done` counts the released objects plus the removed owner attributes. `failed` counts failures.
     """

@@ -202,7 +202,7 @@ class Servers:
     def settings(self) -> Settings:
         """The settings that the operator's reconcilers use.
 
-        If the cluster id is unknown, no account or group counts as owned by this operator.
+        If the cluster id is unknown, the settings contain an empty id instead.
         """
         return Settings.of(self.config, self.cluster.value or "")
 

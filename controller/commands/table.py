@@ -34,7 +34,10 @@ class Command(NamedTuple):
     A command other than `run` that has --kubeconfig also gets --context.
     """
     finds_operator: bool = True
-    """Whether the command can look for the operator's Deployment, and has --operator-namespace."""
+    """Whether the command can look for the operator's Deployment, and has --operator-namespace.
+
+    This field is ignored for `run`.
+    """
 
     def takes(self, setting: str) -> bool:
         """Return whether the command has a flag for the setting, such as `lldap_url`."""

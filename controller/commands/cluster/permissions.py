@@ -44,7 +44,10 @@ class Permission:
 
     @property
     def for_deletions(self) -> bool:
-        """Whether the operator needs this permission only once it has to delete or revoke."""
+        """Whether the operator needs this permission to carry out deletions.
+
+        That includes reading namespaces and CRDs, which the operator does to detect an uninstall.
+        """
         return self.verb == "delete" or self.resource in {"namespaces", "customresourcedefinitions"}
 
     def remedy(self, operator: OperatorDeployment | None = None) -> str:
@@ -115,7 +118,10 @@ def needed_for_generated_secrets(
 def may_create_secrets(
     rest: RestClient, namespace: str, operator: OperatorDeployment | None
 ) -> bool:
-    """Return whether the operator may create Secrets in `namespace`. Raises ApiFailure."""
+    """Return whether the operator may create Secrets in `namespace`. Raises ApiFailure.
+
+    If `operator` is None, check the identity that `rest` authenticates as instead.
+    """
     return is_allowed(rest, Permission("create", "", "secrets", namespace=namespace), operator)
 
 

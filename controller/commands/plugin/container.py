@@ -43,7 +43,7 @@ class Container:
         return found or self._variable(field.upper(), env) or ""
 
     def read_file(self, path: str) -> bytes | None:
-        """Return the content of a file, or None if no Secret or ConfigMap is mounted there."""
+        """Return the content of a file, or None if no mounted Secret or ConfigMap has it."""
         file = PurePosixPath(path)
         mounts = [
             m for m in self._spec.get("volumeMounts", []) if file.is_relative_to(m["mountPath"])

@@ -22,8 +22,8 @@ def operator_environ(
     A setting that the user gave in `flags` is not read from the operator. The operator's CA file
     and password hash key are copied into `folder`. Raises DiscoveryError.
     """
-    # Drop the user's own settings except KUBECONFIG. They may have been exported for another lldap,
-    # and would then make the command's results wrong.
+    # Drop the user's own settings, because they may have been exported for another lldap.
+    # KUBECONFIG is kept, and CALL_SECONDS is added again below.
     environ = {
         name: text
         for name, text in own.items()
