@@ -39,7 +39,8 @@ _SOURCES = {
 class Row:
     """One account's membership in one group, with its reasons and its expiry time.
 
-    An account that is in no group gets a single row in which `group` is None.
+    `group` is None in the single row of an account that is in no group and is not waiting to be
+    added to a group.
     """
 
     user: str

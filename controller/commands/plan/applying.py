@@ -141,7 +141,9 @@ def _with_owned(wanted: Any, live: Any, owned: Object) -> Any:  # noqa: ANN401 -
 def _with_untouched(wanted: Any, live: Any, theirs: Object, own: Object) -> Any:  # noqa: ANN401 - any part of an object
     """Return `wanted` with the value from `live` in each field that another field manager owns.
 
-    `theirs` is the other manager's field set in managedFields, and `own` is Helm's field set.
+    This is the result if Helm 3 does not send those fields. A list that Helm must send keeps the
+    value from `wanted`. `theirs` is the other manager's field set in managedFields, and `own` is
+    Helm's field set.
     """
     if isinstance(live, dict):
         merged = dict(wanted or {})

@@ -64,7 +64,7 @@ def add_deleted_secrets(changes: list[Entry], staging: Staging) -> None:
     """Add the generated password Secrets that would be deleted to `changes`.
 
     If the account is deleted too, the Secret is mentioned in the account's plan entry. Otherwise
-    the Secret gets a separate entry.
+    the Secret gets a separate entry, unless it holds an initial password that the user has changed.
     """
     users = list(map(Resource, staging.cluster.objects[LLDAP_USER.kind].values()))
     # These users have changed their initial password, so their generated Secret is obsolete. The

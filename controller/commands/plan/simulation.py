@@ -27,7 +27,8 @@ from informers.handler import Notification, Registration, notifications
 from lldap import Client
 
 MAX_ROUNDS: Final = 100
-# A round is aborted after this many reconciles per object. An object normally needs only a few.
+# The simulation raises UnsettledError if one round takes more than this many reconciles per object.
+# An object normally needs only a few.
 _RECONCILES_PER_ROUND: Final = 50
 
 # A Warning event of the simulated operator is shown in the plan if it has one of these reasons.

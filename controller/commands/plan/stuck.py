@@ -35,7 +35,7 @@ def find_recovered(staging: Staging) -> set[ObjectId]:
 
 
 def refusals_to_retry(staging: Staging) -> Iterator[str]:
-    """Yield an `unknown:` text for each changed object that currently has a value refused by lldap.
+    """Yield an `unknown:` line for each object that lldap refuses now and the manifests change.
 
     The simulation cannot predict whether the real lldap will accept the new spec.
     """

@@ -1,7 +1,8 @@
 """Replaces Flux variables such as `${DOMAIN}` in a manifest, whose values the plan does not know.
 
 A field with a variable keeps the value of the live object, so the plan shows no false change. If
-there is no live value, the field is omitted. The fields in `_FREE_TEXTS` are an exception.
+there is no live value, the field is omitted. The exceptions are the fields in `_FREE_TEXTS`, and
+spec.passwordSecretRef.name, which gets a placeholder instead of being omitted.
 """
 
 from typing import Any, Final
