@@ -155,7 +155,8 @@ def why_unclear(value: str) -> str | None:
 def spelling(word: str) -> str:
     """Return a field name in lower case and without underscores or spaces, for loose comparison.
 
-    This loses no information, because a valid attribute name contains neither character.
+    For example, `first_name`, `First Name` and `firstName` all become `firstname`. lldap allows
+    neither underscores nor spaces in the name of a custom attribute.
     """
     return re.sub("[_ ]", "", word).lower()
 
@@ -177,8 +178,9 @@ class BootstrapFolder:
         """Locate the four subfolders of the bootstrap.sh folder at `path`.
 
         `folders` maps a default subfolder name, such as `user-configs`, to a path to use instead.
-        If that path does not exist, the subfolder is skipped, as in bootstrap.sh, unless its
-        default name is in `required`.
+        That path must exist if the default name is in `required`. Any other missing path is
+        replaced by a folder below `path` that matches its end. Without such a folder, the subfolder
+        is skipped, as in bootstrap.sh.
 
         Raises FolderError if a required subfolder is missing, if no subfolder exists at all, or if
         access is denied.
@@ -355,8 +357,8 @@ class BootstrapFolder:
     def _config_maps(self, part: str, files: list[Path]) -> Iterator[tuple[str, bytes]]:
         """Yield the location and content of each JSON file embedded in a ConfigMap manifest.
 
-        `records` uses these only if the subfolder has no JSON files, because a ConfigMap next to
-        the JSON files could be an outdated copy of them.
+        `records` uses the ConfigMaps only if the subfolder has no readable JSON file with content,
+        because a ConfigMap next to the JSON files could be an outdated copy of them.
         """
         for file in (each for each in files if each.suffix.lower() in {".yaml", ".yml"}):
             name = quoted(f"{part}/{file.name}")

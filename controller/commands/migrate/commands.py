@@ -41,7 +41,8 @@ ALL: Final = 0
 # This exit code means that the command finished, but had to leave out some of the data.
 PARTLY: Final = 1
 MISTAKE: Final = 2
-# This exit code means that a request to lldap failed or that the files could not be written.
+# This exit code means that the files could not be written, or that a request to lldap failed, for
+# example in an outage. A refused login or missing privileges in lldap give MISTAKE instead.
 FAILED: Final = 3
 
 _USUAL_OPERATOR_NAMESPACE: Final = "lldap-operator"

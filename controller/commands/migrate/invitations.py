@@ -1,4 +1,4 @@
-"""Implements `export --invite`, which lets objects adopt existing lldap accounts and groups.
+"""Implements `--invite` of `export` and `adopt`, which reserves accounts and groups for objects.
 
 An invitation is a value of the owner attribute (`kubernetes-owner`) of an account or group. It
 names the operator instance, the namespace and the name of the one object that may adopt it.
@@ -45,8 +45,8 @@ def invitations_for(
 def note_other_invitations(wanted: Wanted, report: Report) -> None:
     """Print a note about accounts and groups that hold an invitation for a different object.
 
-    This is for an export without --invite, which leaves those invitations in place. The exported
-    objects would then report a Conflict instead of adopting the accounts and groups.
+    Without --invite, `export` and `adopt` leave those invitations in place. The exported objects
+    would then report a Conflict instead of adopting the accounts and groups.
     """
     kept = [
         entry_label(entry)

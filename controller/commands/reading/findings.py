@@ -49,6 +49,8 @@ class FileObject:
         """Return whether the fields at `paths` will reach the cluster as the manifest has them.
 
         This is false if a tool such as Kustomize or Flux may change a field or one of its parents.
+        Fields nested below `paths` are not considered, so a variable in `spec.email` does not make
+        `knows("spec")` false.
         """
         return not any(
             path == unknown or path.startswith((f"{unknown}.", f"{unknown}["))
@@ -70,6 +72,7 @@ class FileObject:
 
         If neither object has an explicit namespace, the deployment tool chooses it. They then count
         as sharing a namespace only if they come from the same folder, stream or kustomization.
+        Return False if only one of the objects has an explicit namespace.
         """
         if self.resource.namespace != other.resource.namespace:
             return False
@@ -81,7 +84,7 @@ class FileObject:
     def source(self) -> str:
         """The folder, Kustomize build or stream from which the object was read.
 
-        Deployment tools apply the same default namespace to all objects of one such source.
+        The objects of one such source are assumed to get the same default namespace.
         """
         return self.file if self.file.startswith("<") else str(PurePath(self.file).parent)
 

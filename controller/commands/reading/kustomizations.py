@@ -80,7 +80,11 @@ class _Rewrite:
 
 
 class Kustomizations:
-    """The kustomizations found in a command's input files, plus the ones that they include."""
+    """The kustomizations in a command's input files, or in the repository that it writes to.
+
+    Further kustomizations are read when they are needed, for example from an included folder or
+    from a parent folder.
+    """
 
     def __init__(self, read_objects: Callable[[Path], Sequence[FileObject]]) -> None:
         """Create an empty collection of kustomizations.
@@ -143,7 +147,9 @@ class Kustomizations:
     def find_unapplied(self, files: Collection[Path]) -> dict[Path, Unapplied]:
         """Return the `files` that Flux or Kustomize may never apply, each with the reason.
 
-        A file is applied if a top-level kustomization includes it, directly or indirectly.
+        If the input has Flux Kustomizations, a file counts as applied only if Flux reaches it.
+        Otherwise a file is returned if it lies below the folder of a top-level kustomization.yaml,
+        but no top-level kustomization includes it, directly or indirectly.
         """
         flux = [each for each in self._given if each.is_flux]
         plain = {each.folder: each for each in self._given if not each.is_flux}
@@ -166,10 +172,13 @@ class Kustomizations:
     def _reached_by(self, flux: Sequence[Kustomization]) -> set[Path]:
         """Return the paths that Flux applies through the Flux Kustomizations in `flux`.
 
-        A Flux Kustomization counts only if its own manifest is applied too. That is assumed if it
-        includes its own file, or if the file is neither in the folder of another Flux Kustomization
-        nor omitted by a kustomization.yaml above it. Each Kustomization that counts can then apply
-        further ones.
+        A Flux Kustomization counts only if the file that defines it is applied too. That file is
+        taken to be applied in three cases:
+
+        - The Flux Kustomization includes its own file.
+        - The file lies outside the folders of the other Flux Kustomizations, and no
+          kustomization.yaml above the file omits it.
+        - Another Flux Kustomization that counts includes the file.
         """
         files = {each: Path(os.path.realpath(each.file)) for each in flux}
         folders = {each.folder for each in flux}
@@ -233,8 +242,9 @@ class Kustomizations:
     def lacking(self, file: Path) -> Kustomization | None:
         """Return the kustomization that omits `file` from its `resources`.
 
-        This is the nearest kustomization in the file's folder or a parent folder. Return None if
-        there is no such kustomization, or if any of them already includes the file.
+        Look at the kustomizations in the file's folder and its parent folders, and return the
+        nearest. Return None if these folders have no kustomization, or if one of their
+        kustomizations already includes the file.
         """
         above = list(self._above(file.parent))
         is_listed = any(file in self._paths_of(each) for each in above)
@@ -335,7 +345,8 @@ class Kustomizations:
     ) -> Iterator[tuple[Kustomization, Sequence[FileObject]]]:
         """Yield the objects of files that are below a kustomization but are included by none.
 
-        Each result is the nearest kustomization and the objects of one file.
+        Each result is the nearest kustomization and the objects of one file. The file is skipped if
+        that kustomization includes a file that defines a Flux Kustomization.
         """
         for file, objects in inputs.items():
             if objects and not objects[0].builds:

@@ -57,11 +57,17 @@ class Loaded:
     hidden_secrets: dict[str, str] = field(default_factory=dict)
     """The Secrets whose values cannot be read, such as encrypted ones, each with the reason."""
     unread: list[str] = field(default_factory=list)
-    """The files that may define more lldap objects, but were skipped or could not be parsed."""
+    """Paths that may define more lldap objects, such as a Helm chart or a file with invalid YAML.
+
+    If there are any, `validate` reports a reference to an undefined name as not checked.
+    """
     skipped: dict[str, str] = field(default_factory=dict)
     """The files that seem to contain lldap objects but were skipped, each with the reason."""
     unapplied: dict[str, Unapplied] = field(default_factory=dict)
-    """The files that were read but that Flux or Kustomize may never apply, each with the reason."""
+    """The files that were read but that Flux or Kustomize may never apply, each with the reason.
+
+    This stays empty if a kustomization may change lldap objects. A build is requested instead.
+    """
     needs_build: bool = False
     """Whether Kustomize or Helm may change, add or leave out an lldap object."""
 
@@ -71,8 +77,9 @@ def load_objects(
 ) -> Loaded:
     """Read the files, Kustomize builds and standard input that `inputs` selects.
 
-    Problems are added to `findings`. An input without any lldap object is reported as a problem
-    too, unless `may_be_empty` is true.
+    Problems are added to `findings`. An input without any lldap object is a problem too, unless
+    `may_be_empty` is true. That problem is not reported in addition to a mistake, or to a request
+    for a Kustomize or Helm build.
     """
     loader = _Loader(inputs, findings)
     loader.read_files()

@@ -245,9 +245,12 @@ class References:
     def _find_group(self, at: FileObject, path: str, name: str) -> Resource | None:
         """Return the LldapGroup with the displayName `name`, to check which namespaces it allows.
 
+        Return None if the group is not found, or if its namespace or its `spec.allowedNamespaces`
+        is not known.
+
         For a built-in group without a manifest, return a stand-in for the LldapGroup that the
-        operator creates. Return None if the group is not found, or if its namespace or its
-        `spec.allowedNamespaces` is not known.
+        operator creates. There is no stand-in if a manifest for the group may exist elsewhere, for
+        example with --allow-external.
         """
         key = group_key(name)
         is_bare = key in BUILT_IN_GROUPS and key not in self._groups and not self._allow_external
