@@ -182,6 +182,10 @@ def test_random_response_from_auth_endpoint_yields_dict_or_lldap_error(body, sta
 
 
 def test_user_lookup_raises_when_attribute_value_is_string_instead_of_list():
-    user = {**USER, "attributes": [{"name": "mail", "value": "ab"}]}
-    answer = Answer(200, "", orjson.dumps({"data": {"user": user}}))
-    assert isinstance(outcome_of(answer, lambda client: client.user("bob")), BadAnswer)
+    def look_up(value):
+        user = {**USER, "groups": GROUPS, "attributes": [{"name": "mail", "value": value}]}
+        answer = Answer(200, "", orjson.dumps({"data": {"user": user}}))
+        return outcome_of(answer, lambda client: client.user("bob"))
+
+    assert not isinstance(look_up(["ab"]), Exception)
+    assert isinstance(look_up("ab"), BadAnswer)

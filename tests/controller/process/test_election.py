@@ -204,14 +204,16 @@ def test_renewal_sends_one_put_that_changes_only_renew_time(leader, server):
 
 @pytest.mark.parametrize(
     ("age", "timeout", "may"),
-    [(0.0, 14.0, True), (0.0, 14.1, False), (6.0, 8.0, True), (6.1, 8.0, False), (14.0, 0, True)],
+    [(0.0, 14.0, True), (0.0, 14.1, False), (6.0, 8.0, True), (6.1, 8.0, False), (14.0, 0, False)],
 )
 def test_leader_may_not_start_write_that_could_outlive_lease(leader, clock, age, timeout, may):
-    """The Lease's duration counts from when the renewal was sent, not from the response."""
+    """The Lease's duration counts from when the renewal was sent, not from the response.
+
+    A response that arrives after the renew deadline ends the leadership, so no write may start.
+    """
     leader.faults.append(lambda do, _timeout: (do(), clock.advance(age))[0])
     leader.step()
-    if age < TIMES.renew:
-        assert leader.may_write(timeout) is may
+    assert leader.may_write(timeout) is may
 
 
 def test_leader_retries_failed_renewals_and_steps_down_at_renew_deadline(leader, server, clock):
