@@ -302,7 +302,8 @@ class Mirror:
             return [user.id for user in self.users() if key in user.attributes]
         return [group.display_name for group in self.groups() if key in group.attributes]
 
-    # Updates, which callers store after a confirmed write or after reading a single entry
+    # The methods below update the mirror. Call them after lldap has confirmed a write, or after
+    # reading a single entry.
 
     def put_user(self, user: User, *, report: bool = False) -> None:
         """Store the user in the mirror, without changing the user's memberships.

@@ -146,8 +146,10 @@ class GroupFacts:
     def replaceable_by(self, namespace: str) -> Grant | None:
         """Return a grant that spec.groups or an LldapMembership in `namespace` may take over.
 
-        That is a grant from the same namespace. Failing that, it is an includeGroups grant whose
-        LldapGroup is gone, because no object could otherwise end that grant.
+        Taking a grant over means becoming its source, so that removing the name or the
+        LldapMembership later removes the member. A grant from the same namespace is preferred. The
+        second choice is an includeGroups grant whose LldapGroup is gone, which would otherwise keep
+        the member for ever.
         """
         granted = self.granted_to(namespace)
         if granted is None and self.owner is None and self.is_member and not self.is_returning:

@@ -195,7 +195,11 @@ class RecycleState:
         return settings.is_responsible_for(self.owner_attr.cluster, self.owner_attr.instance)
 
     def is_for(self, resource: Resource) -> bool:
-        """Return whether `resource` is in the deleted object's namespace, or is its successor."""
+        """Return whether this recycle bin entry is kept for `resource`.
+
+        The entry is kept for objects in its former owner's namespace, and for the one object that
+        `successor` names.
+        """
         return resource.namespace == self.owner_attr.namespace or resource.key == self.successor
 
 

@@ -191,7 +191,7 @@ def _start(work, *arguments):
     return result
 
 
-def test_blocked_get_wakes_on_add_done_elapsed_delay_timeout_or_shutdown(clock, start):
+def test_blocked_get_returns_when_key_is_ready_or_on_timeout_or_shutdown(clock, start):
     queue = new_queue(clock)
 
     def blocked(timeout=None):

@@ -10,10 +10,11 @@ from controller.access.verdict import Cause, Evaluation, GrantState
 from controller.api.group import MAX_INCLUDE_DEPTH
 
 PassesUp = Callable[[GroupFacts], GrantState | None]
-"""A function that says how the account's membership in an included group counts further up.
+"""A function that says whether membership in an included group grants the including group.
 
-With ACTIVE the including group adds the account, and with KEEP_ONLY it only keeps an existing
-member. With None the membership does not count.
+For example, `media` includes `family`, and the function gets the facts about `family`. If it
+returns ACTIVE, the account is added to `media`. With KEEP_ONLY, the account stays in `media` but
+is not added. With None, `family` gives the account no access to `media`.
 """
 
 

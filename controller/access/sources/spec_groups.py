@@ -64,8 +64,8 @@ def _evaluate_name(
         )
     if admission is Admission.DENIED:
         return None
-    # An LldapUser that is being deleted does not take over an includeGroups grant. Its last
-    # reconcile may have finished already, and then nothing would end the new grant.
+    # Do not convert an includeGroups grant into a spec.groups grant if the LldapUser is being
+    # deleted. Its last reconcile may be over, and then the converted grant would never be revoked.
     granted = (group.granted_to if account.is_going else group.replaceable_by)(namespace)
     # An LldapUser that is being finalized does not wait for admission, because the generated
     # LldapMembership cannot be created if the whole namespace is being deleted.

@@ -158,8 +158,9 @@ class GroupMembers:
             found = filter(None, map(view.mirror.user, sorted(undeclared_members)))
             users |= {each.id: each for each in found}
         if is_built_in(group.display_name):
-            # Include disabled members. Once a built-in group allows their namespace, they are no
-            # longer protected from being locked out, and so they leave the group.
+            # Also plan for disabled members. An LldapUser cannot lock out a member of a built-in
+            # group until the group allows its namespace. So adding a namespace to the spec can
+            # complete such a lock-out, which removes the member.
             found = filter(None, map(view.mirror.user, view.mirror.members(group.id)))
             users |= {u.id: u for u in sorted(found, key=name_of) if view.account(u).disabled}
         changes: list[Change] = []

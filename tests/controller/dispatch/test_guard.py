@@ -112,7 +112,7 @@ UNCLEAR = {
 
 @pytest.mark.parametrize("path", [CRD, NAMESPACE])
 @pytest.mark.parametrize("answer", UNCLEAR.values(), ids=UNCLEAR)
-def test_guard_raises_with_reason_deleting_on_failed_or_malformed_api_response(bed, answer, path):
+def test_uninstall_guard_postpones_deletion_when_api_response_is_unusable(bed, answer, path):
     answering(bed, path, answer)
     with pytest.raises(ReasonedError) as raised:
         uninstalling(bed)
