@@ -30,7 +30,8 @@ from lldap.names import group_key
 class ClusterState:
     """The operator's objects in the cluster, and the accounts and groups in lldap.
 
-    A list is empty if its server could not be read.
+    A list is empty or incomplete if its server could not be read. Both lists are empty with
+    `--dry-run=client`.
     """
 
     instance: str

@@ -37,7 +37,8 @@ def manifest_of(
 ) -> Manifest:
     """Build the manifest that the arguments describe. Raise ConfigError if it would be invalid.
 
-    `groups` has the names of the known groups, which are not split at commas in `--group`.
+    `groups` has the names of the known groups. `--group a,b` normally means two groups, but it
+    means one group if "a,b" is a known name.
     """
     if arguments.kind == "group":
         kind, spec, names = LLDAP_GROUP, _group(arguments), ObjectNames("group")
@@ -103,9 +104,9 @@ def _user(arguments: argparse.Namespace, known: Collection[str]) -> dict[str, An
     else:
         if not arguments.namespace:
             raise mistaken("--namespace", "is missing. Name the one in which the application runs")
-        # Add the prefix so that the LldapUser does not adopt an account that the application
-        # already uses. Adopting it would immediately replace the password that the application logs
-        # in with.
+        # Add the prefix `svc-` so that the LldapUser does not adopt an account that the application
+        # already uses. Adopting that account would immediately replace the password that the
+        # application logs in with.
         spec["username"] = name = APPLICATION_PREFIX + arguments.name.removeprefix(
             APPLICATION_PREFIX
         )

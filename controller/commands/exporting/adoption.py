@@ -61,8 +61,8 @@ def adopted_user(
     made = [] if content.restored else manifests(content, place, silent, existing=existing)
     user = next((each for each in made if each.kind == LLDAP_USER.kind), None)
     account = next((each for each in content.as_read if isinstance(each, User)), None)
-    # Keep only the messages about this account. The others concern the manifests of its groups,
-    # which the caller does not write.
+    # Keep only the messages that name this account. Other messages concern, for example, the
+    # manifests of its groups, which the caller does not write.
     lines = [e for e in said.getvalue().splitlines(keepends=True) if user_label(username) in e]
     if user is None or account is None:
         sys.stderr.write("".join(each for each in lines if each.startswith(f"# {LEFT_OUT}")))

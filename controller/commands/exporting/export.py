@@ -81,9 +81,9 @@ def read_content(
 ) -> Content:
     """Read the selected accounts, groups and attributes from lldap.
 
-    Each entry with an avatar or another long value takes one extra request. With `secrets`, each
-    user gets an empty Secret to fill in. With `undeclared`, entries that already have an object get
-    no manifest.
+    Exporting an avatar or another long value takes one extra request per entry. `secrets` asks for
+    empty password Secrets to fill in. `undeclared` leaves out the entries that already have an
+    object, except built-in groups.
 
     Raise NotAdmin if `own_user` lacks the privileges to read all of lldap. Errors from `client` are
     not caught.

@@ -26,7 +26,8 @@ class ExportFilter:
     """Decides which selected entries and memberships get a manifest, given the existing objects.
 
     `whole` is all of lldap, including the entries that were not selected. With `undeclared`, an
-    entry that already has an object gets no manifest.
+    entry that already has an object gets no manifest. A built-in group can still get a manifest,
+    so that it can allow another namespace.
     """
 
     def __init__(
@@ -257,7 +258,10 @@ class ExportFilter:
         return False
 
     def _grants(self) -> Iterator[tuple[User, GroupWithMembers, Grant]]:
-        """Yield each grant that this operator has recorded for a current member of a group."""
+        """Yield the recorded grants of the current members of all groups.
+
+        Grants that are known to come from another installation of the operator are skipped.
+        """
         for user in self._whole.users:
             for reason in parse_record(stored_values(user)).all_grants():
                 group = self._groups.get(reason.group_id)
@@ -300,7 +304,8 @@ class ExportFilter:
         """Report and return the groups that cannot be adopted without breaking an includeGroups.
 
         Suppose that `media` includes the unmanaged group `family`. If `family` got an LldapGroup in
-        a namespace that `media` does not allow, its members would be removed from `media`.
+        a namespace that `media` does not allow, the members of `family` would be removed from
+        `media`.
         """
         namespace, found = self._place.namespace, {}
         for _, group, reason in self._grants():
@@ -326,9 +331,11 @@ class ExportFilter:
 
 
 def _was_created(entry: Entry) -> bool:
-    """Return whether an operator originally created the account or group.
+    """Return whether lldap records that an operator created the account or group.
 
-    An object that adopts such an entry again deletes it by default when the object is deleted.
+    A new object in the former owner's namespace inherits the origin Created. If that object has no
+    spec.deletionPolicy, deleting the object also deletes the account or group in lldap. To prevent
+    that, `export` writes deletionPolicy: Retain by default into a new manifest for such an entry.
     """
     former = last_owner(entry)
     return former is not None and former.origin is Origin.CREATED

@@ -27,10 +27,10 @@ def check_adoption(
 ) -> None:
     """Report the manifests that the operator would refuse with the reason NotAdopted.
 
-    `folders_namespace` is the namespace that was derived from the output folder, or None if the
-    command line named a namespace. If the derived namespace causes a refusal, raise ConfigError so
-    that nothing is written. Files that were written would keep the wrong namespace when the command
-    is repeated.
+    `folders_namespace` is the default namespace that was derived from the output folder. It is None
+    if the command line named a namespace, or if no namespace could be derived. If the derived
+    namespace causes a refusal, raise ConfigError so that nothing is written. Otherwise the new
+    files would keep the wrong namespace when the command is repeated.
     """
     if (settings := content.live_objects.settings) is None:
         return

@@ -134,8 +134,8 @@ class LiveObjects:
     def taken_names(self, namespace: str, entries: Iterable[Entry]) -> dict[str, dict[str, str]]:
         """Return the object names that are in use in `namespace`, grouped by kind.
 
-        Each object name maps to the name of the lldap account or group that the object owns, or to
-        "" if it owns none.
+        Each object name maps to the name of the account or group in `entries` that the object owns,
+        or to "" if the object owns none of `entries`.
         """
         taken: dict[str, dict[str, str]] = {}
         for (kind, _), each in self._by_key.items():

@@ -58,7 +58,7 @@ class Manifest:
     """The object in the cluster that applying this manifest would replace.
 
     It is None if no such object is known, or if the output folder already has a file for the
-    object.
+    object. It is also None in the result of `Merger.merge_live`.
     """
 
     def __repr__(self) -> str:
@@ -147,10 +147,11 @@ _PATH: Final = re.compile(r"spec\.(\w+)(?:\[(\d+)\])?.*")
 
 
 def fit(kind: Kind, manifest: dict[str, Any], label: str, report: Report) -> bool:
-    """Remove the optional fields that the API server would reject from `manifest`, in place.
+    """Remove from `manifest` the attributes and profile names that the API server would reject.
 
-    Return False if a required field is invalid, so that the manifest cannot be used. Each omission
-    is reported to `report`, where `label` names the object.
+    The profile names are a user's display name, first name and last name. Return False if any other
+    field is invalid, in which case the manifest cannot be used. Each omission is reported to
+    `report`, where `label` names the object.
     """
     spec = manifest["spec"]
     while (error := _refusal(kind, spec)) is not None:

@@ -66,7 +66,8 @@ class Restored(NamedTuple):
 class Content:
     """The accounts, groups and attributes to build manifests for, without the operator's account.
 
-    The groups in `groups_without_manifest` get no LldapGroup, but their memberships are declared.
+    The groups in `groups_without_manifest` get no LldapGroup. Their memberships are still declared,
+    unless `omitted_memberships` lists them.
 
     `passwords` maps a username to the password for its Secret. The value b"" produces an empty
     Secret to fill in by hand. None produces only a reference to a Secret that must be created by
@@ -94,20 +95,27 @@ class Content:
     once_created: Collection[str] = ()
     """The uuids of the accounts and groups that an operator has created."""
     taken_names: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
-    """The object names in use, by kind. Each maps to the name of the lldap entry that it owns."""
+    """The object names that are in use in the default namespace for new objects, by kind.
+
+    Each name maps to the name of the account or group that the object owns, or else to "".
+    """
     deletion_policy: DeletionPolicy | None = None
     """The deletionPolicy that the command line requested for all users and groups, if any."""
     has_guards: bool | None = None
     """Whether the operator's guard against mass deletion is enabled.
 
-    Only `adopt` sets this field, which makes the new manifests state their deletionPolicy
-    explicitly. It is None for `export` and `import-bootstrap`.
+    With True or False, new manifests for users, groups and attributes state their deletionPolicy
+    explicitly. `adopt` sets this field, and so does `disable` when it adopts an account. The field
+    is None for `export` and `import-bootstrap`.
     """
     whole: Directory | None = None
     """All of lldap, including entries that were not selected. None for a bootstrap folder."""
     access_only: bool = False
     without_password: Collection[str] = ()
-    """The accounts with no usable password, for which GenerateOnce would immediately set one."""
+    """The accounts whose password record shows no usable password. Empty without `access_only`.
+
+    They do not get passwordPolicy: GenerateOnce, which would immediately give them a password.
+    """
     restored: Mapping[str, Restored] = field(default_factory=dict)
     """The accounts and groups in the recycle bin that get a manifest to restore them, by uuid."""
 
@@ -160,9 +168,12 @@ def manifests(
 ) -> list[Manifest]:
     """Build the manifests for `content` in a stable order, with dependencies first.
 
-    With `groups_in_users`, memberships are listed in spec.groups until that list is full, and the
-    rest become LldapMemberships. An object that the output folder (`existing`) already has keeps
-    its namespace. Values that the API server would reject are left out and reported.
+    New memberships go into spec.groups if `groups_in_users` or `content.access_only` is set, or if
+    the existing LldapUser has that field. Otherwise, or once that list is full, they become
+    LldapMemberships.
+
+    An object that the output folder (`existing`) already has keeps its namespace. Values that the
+    API server would reject are left out and reported.
     """
     making = _ManifestBuilder(content, place, report, existing or Existing())
     users = {each.body["spec"]["username"]: each for each in making.users()}

@@ -6,9 +6,9 @@ import unicodedata
 from collections.abc import Iterable, Mapping
 from typing import Final
 
-# The maximum length of an object name, not counting its hash suffix. An LldapMembership's name
-# joins a user's name, a group's name and up to three hashes. These limits keep that name within
-# Kubernetes' 253 characters, and its file name within 255.
+# The maximum length of an object name that is derived from one lldap name, not counting its hash
+# suffix. An LldapMembership's name joins a user's name, a group's name and up to three hashes.
+# These limits keep that name within Kubernetes' 253 characters, and its file name within 255.
 LONGEST: Final = 80
 LONGEST_OF_USERS: Final = 64
 
@@ -22,17 +22,22 @@ _BETWEEN: Final = "--"
 class ObjectNames:
     """Assigns valid, unique and repeatable metadata.names to the objects of one kind.
 
-    An lldap name that is valid in Kubernetes is used unchanged, if it is free. Any other name is
-    reduced to its valid characters and gets a hash of the original as a suffix. Unlike a counter,
-    the hash does not depend on which other names exist.
+    An lldap name is used unchanged if it is valid in Kubernetes, free, and at most `longest`
+    characters long. Any other name is reduced to its valid characters and gets a hash of the
+    original as a suffix. Unlike a counter, the hash does not depend on which other names exist.
     """
 
     def __init__(
         self, kind: str, longest: int = LONGEST, reserved: Mapping[str, str] | None = None
     ) -> None:
-        """Create an allocator that uses `kind` as the stem of names without any valid character.
+        """Set the rules for the object names that this instance assigns.
 
-        `reserved` maps the name of each existing object to the only lldap name that may receive it.
+        `kind` is a fallback word, such as "group". It replaces an lldap name that has no character
+        that Kubernetes allows, so the group "???" gets the object name `group-<hash>`.
+
+        `reserved` holds the object names that are already in use. For example, {"ben": "benjamin"}
+        means that only the lldap name "benjamin" may get the object name "ben". The value ""
+        blocks the object name for every lldap name.
         """
         self._reserved = reserved or {}
         self._kind = kind

@@ -207,8 +207,8 @@ class Folder:
         return self._path / manifest.namespace / FOLDERS[manifest.kind] / (manifest.name + _SUFFIX)
 
     def _report_occupied(self, file: File, manifest: Manifest) -> None:
-        # Only an empty stub Secret has a comment. A different file at its path is expected, because
-        # people fill in the Secret or replace it with a SealedSecret.
+        # `manifest.comment` is set only for an empty password Secret. Do not report that its path
+        # is occupied, because people may have replaced the Secret with a SealedSecret, for example.
         if not manifest.comment:
             _require_readable(file)
             why = f"{file.path} holds something else, and stays: rename or delete the file"

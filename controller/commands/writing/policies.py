@@ -21,8 +21,9 @@ APPLICATION_PREFIX: Final = "svc-"
 POLICY: Final = "deletionPolicy"
 DELETE: Final = DeletionPolicy.DELETE.value
 _RETAIN: Final = DeletionPolicy.RETAIN.value
-# Each of these values is Retain, with a YAML comment that explains why. Losing a single such object
-# can do great harm, and one deletion does not trigger the guard against mass deletion.
+# Each of these values is Retain, with a YAML comment that explains why. The guard against mass
+# deletion does not normally hold a single deletion, yet deleting one application, admin, group or
+# attribute can do great harm.
 RETAIN_APPLICATION: Final = Commented(_RETAIN, "all logins to the application depend on it")
 RETAIN_PRIVILEGED: Final = Commented(_RETAIN, "an admin or an application may depend on it")
 RETAIN_GROUP: Final = Commented(_RETAIN, "Delete would take the group from all its members")
