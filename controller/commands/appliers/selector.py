@@ -44,8 +44,9 @@ class Selector:
     def matches(self, labels: Mapping[str, str], added_later: Collection[str] = ()) -> bool:
         """Return whether `labels` meet all requirements of the selector.
 
-        `added_later` names labels that a tool may set when it applies the manifest. Their values
-        are not known yet, so a requirement on such a label counts as met if the label is missing.
+        `added_later` names labels whose values are not known yet, for example because Flux adds
+        them when it applies the manifest. If such a label is missing from `labels`, a requirement
+        on that label counts as met.
         """
         return all(
             each.matches(labels) or (each.key in added_later and each.key not in labels)

@@ -69,8 +69,9 @@ def check_cluster_id(site: Inventory, findings: Findings, *, is_pinned: bool) ->
 def _sort_by_cluster(site: Inventory) -> tuple[dict[str, list[Entry]], set[str]]:
     """Return lldap's accounts and groups by their owner's cluster id, and the contested ids.
 
-    A cluster id is contested if an object in this cluster names one of that id's entries, and has
-    the same namespace and name as the entry's owner. Entries of other instances are left out.
+    For example, the account bob belongs to the LldapUser `people/bob` of cluster A. The id A is
+    contested if this cluster also has an LldapUser `people/bob` with the username bob. Accounts and
+    groups of other instances are left out.
     """
     by_cluster, contested = defaultdict(list), set()
     for entry in site.entries:

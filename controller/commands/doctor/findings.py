@@ -26,7 +26,8 @@ class Findings:
     """Collects the findings (results of checks) that `doctor` prints.
 
     In each method, `subject` names what was checked, `found` is the result, and `fix` is the
-    remedy. Findings with the same label and remedy are merged if they share a subject or a result.
+    remedy. Except for passed checks, findings with the same label and remedy are merged if they
+    have the same subject or the same result.
 
     `explains` is a regular expression for the "Reason: message" of an object's failing condition.
     `add_to_cause` lists each matching object under the finding.

@@ -30,7 +30,11 @@ _FIND_CAUSE = (
 
 
 def check_lock_outs(site: Inventory, findings: Findings) -> None:
-    """Report each disabled, expired or deleted account that can log in or is in a group."""
+    """Report each account that should be locked out, but can still log in or is in a group.
+
+    This covers disabled and expired accounts, and accounts in the recycle bin whose deletion delay
+    has ended.
+    """
     members = {member for group in site.directory.groups for member in group.members}
     names: dict[tuple[str, str], list[str]] = {}
     for user in sorted(site.directory.users, key=lambda each: each.id):
@@ -66,9 +70,10 @@ def _object_of(site: Inventory, user: User) -> Resource | None:
 def check_unserved_lock_outs(
     objects: list[Resource], settings: Settings, now: datetime.datetime, findings: Findings
 ) -> None:
-    """Report the disabled or expired LldapUsers that no operator has ever reconciled.
+    """Report the disabled or expired LldapUsers that no operator seems to serve.
 
-    Such an object has a mistyped instance label, or is in a namespace that is not watched.
+    Such an object has no status, and belongs to another instance or to a namespace that is not
+    watched. For example, its instance label may be mistyped.
     """
     keys = [
         each.key

@@ -79,11 +79,11 @@ def check_owners(site: Inventory, findings: Findings, *, reported: list[User]) -
 
 
 def _has_lost_owner_in_bin(entry: Entry) -> bool:
-    """Return whether the entry left the recycle bin only because its owner attribute is gone.
+    """Return whether the account or group still has the recycle bin's attribute, but no owner.
 
-    That happens to every account and group in the recycle bin when an admin deletes the owner
-    attribute from lldap's schema. The operator cannot restore the attribute, because the `release`
-    command leaves an entry in the same state, and a released entry must never be deleted.
+    This happens, for example, when an admin deletes the owner attribute from lldap's schema. The
+    operator then no longer counts the entry as being in the recycle bin. It cannot repair that,
+    because an entry looks the same after the `release` command, and must then never be deleted.
     """
     return (
         RECYCLE_BIN_ATTRIBUTE in entry.attributes

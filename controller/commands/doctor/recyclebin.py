@@ -72,7 +72,8 @@ def check_recycle_bin(site: Inventory, findings: Findings) -> None:
         if not has_lost_access(entry, state):
             message = describe_coming_loss(entry, state)
         elif isinstance(entry, User) and not is_locked_out(entry):
-            # The lock-out is overdue. `check_lock_outs` reports that separately, with a remedy.
+            # The operator has begun the lock-out, but the account can still log in.
+            # `check_lock_outs` reports that separately, with a remedy.
             message = "not locked out"
         (findings.note if state.is_locked_out else findings.attention)(
             _SUBJECT,

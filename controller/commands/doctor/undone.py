@@ -30,8 +30,9 @@ from controller.reconcilers.common.drift import (
 from lldap import User
 from lldap.names import group_key
 
-# Changes that the operator undid within this time of each other are attributed to the same restore
-# of lldap's database.
+# Some undone changes suggest that lldap's database was restored from a backup, such as a disabled
+# account that was enabled again. Other changes that the operator undid within this time of such a
+# change are attributed to the same restore.
 _ONE_RESTORE = datetime.timedelta(minutes=2)
 # Two operators that overwrite each other's owner attribute back off for up to one resync period.
 # Their conflict therefore counts as over only after this much time without an overwrite.

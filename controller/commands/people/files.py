@@ -52,9 +52,10 @@ class Files:
         is_synced = cause == cause_of(user.raw)
         if not spec.pop("disabled", None):
             if not is_applied:
-                # If the change-cause annotation differs between the file and the cluster, a sync is
-                # pending. That does not follow if a kustomize patch or a second manifest also
-                # defines the object, because the annotation may come from there.
+                # The manifest needs no edit, but an earlier edit may still be waiting for a sync.
+                # Assume so if the change-cause annotation differs between the file and the cluster.
+                # Ignore the difference if a kustomize patch or a second manifest also defines the
+                # LldapUser, because that other file may set the annotation.
                 return not (is_synced or describe_other_sources(self._existing(user), written))
             if not application_of(user.raw) or (is_synced and cause.startswith("enabled at ")):
                 raise OutputError(f"the last apply had `disabled`, but {written.file.path} has not")

@@ -17,7 +17,7 @@ def main(arguments: argparse.Namespace, servers: Servers) -> int:
     """Run the command and return its exit code.
 
     For one name, print only the password, so that a script can use the output. For several names,
-    print a table. An account without a password is reported, and does not stop the others.
+    print a table. If one account's password cannot be printed, report that and go on with the rest.
     """
     users = Users(servers)
     if len(arguments.names) == 1:

@@ -276,8 +276,9 @@ def require_active(user: Resource) -> None:
 def require_account(user: Resource, outcome: str) -> None:
     """Raise RefusedError if editing the LldapUser would have no effect on the lldap account.
 
-    That is the case if the object is being deleted, is paused or in dry-run mode, or does not own
-    the account. `outcome` is a word for the error message, such as "disabled".
+    That is the case if the object is being deleted, is paused or is in dry-run mode. It is also the
+    case if the Ready condition has a reason such as Conflict or NotAdopted. `outcome` is a word for
+    the error message, such as "disabled".
     """
     require_active(user)
     if reason_of(user) in _WITHOUT_ACCOUNT:
