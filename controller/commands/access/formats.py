@@ -85,7 +85,7 @@ def membership_table(rows: Iterable[Row], *, users: bool, groups: bool) -> Itera
 
 
 def undeclared_table(entries: Iterable[Undeclared]) -> Iterator[str]:
-    """Yield the lines of a table of the accounts and groups that have no Kubernetes object."""
+    """Yield the lines of a table of the lldap entries that no object in this cluster manages."""
     lines = [("KIND", "NAME", "PRIVILEGED", "GROUPS OR MEMBERS")]
     for each in entries:
         privileged = "yes" if each.is_privileged else "no"
