@@ -54,7 +54,7 @@ def main(arguments: argparse.Namespace, servers: Servers) -> int:
     confirm(
         servers, f"destroys the password of {lldap_name_of(user)} (LldapUser {user.key})", notes
     )
-    # The operator ignores an annotation value that it has seen before. The random suffix keeps two
+    # The operator ignores an annotation value that it handled recently. The random suffix keeps two
     # resets within the same second distinct.
     value = f"{format_time(servers.clock.now())}-{secrets.token_hex(3)}"
     user = users.patch(user, _annotation(value))

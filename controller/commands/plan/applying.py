@@ -33,8 +33,8 @@ from controller.harness import Object, Resource
 from controller.kubernetes.resource import instance_of
 
 _METADATA: Final = ("labels", "annotations")
-# These annotations trigger an action when they get a new value. Removing them has no effect, so the
-# plan does not need to predict whether a tool would remove them.
+# These annotations trigger an action when they get a new value. Removing them triggers nothing, so
+# the plan does not need to predict whether a tool would remove them.
 _TRIGGERS: Final = (RECONCILE_AT_ANNOTATION, RESET_PASSWORD_ANNOTATION)
 _ASK_BEFORE_FORCING: Final = ("kubectl", "helm")
 

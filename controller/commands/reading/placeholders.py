@@ -1,7 +1,8 @@
 """Detects text that stands in for a real value, such as a template variable or ciphertext.
 
 A random password can contain a pattern such as `$NAME` by chance. Such a pattern therefore counts
-as a placeholder only if it is the whole text and its name looks like a variable name.
+as a placeholder only if its name looks like a variable name, and it is the whole text or the domain
+of an email address, as in `zoe@$DOMAIN`.
 """
 
 import re

@@ -301,7 +301,7 @@ class Existing:
         subfolder for its kind, such as users/.
         """
         found = self._objects.get(_identity(body), [])
-        # A Secret or LldapMembership matches only in the namespace of its LldapUser.
+        # A Secret or LldapMembership does not match if its manifest names another namespace.
         if body["kind"] in {SECRET, "LldapMembership"}:
             found = [each for each in found if each.namespace in {namespace, ""}]
         usual = FOLDERS[body["kind"]]
