@@ -237,7 +237,8 @@ class AttributeSchemaReconciler:
     def finalize(self, resource: Resource) -> None:
         """Delete the attribute from lldap if this object owns it and the attribute is unused.
 
-        If another object declares the same attribute, that object takes it over instead.
+        If another active object declares the attribute with the same type and flags, that object
+        takes it over instead.
         """
         spec = self._valid_spec(resource)
         if spec is None:

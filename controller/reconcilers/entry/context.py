@@ -69,7 +69,7 @@ class EntryContext(Generic[S]):
 
     @property
     def entry(self) -> Entry:
-        """The account or group in lldap. Use this only after it has been created or adopted."""
+        """The account or group in lldap. Use this only after it has been found or created."""
         assert self.live is not None
         return self.live
 
@@ -207,7 +207,7 @@ class UserContext(EntryContext[UserSpec]):
 
     @property
     def user(self) -> User:
-        """The lldap account. Use this only after the account has been created or adopted."""
+        """The lldap account. Use this only after the account has been found or created."""
         assert isinstance(self.live, User)
         return self.live
 

@@ -209,7 +209,7 @@ class EntryReconciler:
         return self.ownership.group_in_bin(resource) or named
 
     def _observe(self, ctx: Context) -> None:
-        """Refresh `ctx.live` from lldap for a dry run, unless this spec has had a dry run before.
+        """Refresh `ctx.live` from lldap for the first dry run of a spec or reconcile-at value.
 
         If the cache has no entry, look the name up in lldap. A real reconcile does not need that
         request, because its attempt to create the entry fails if the name has just been taken.

@@ -81,7 +81,7 @@ class EntryDeletion:
         return next(iter(self.ownership.entries(resource)), restored)
 
     def reread_for_dry_run(self, resource: Resource) -> None:
-        """Refresh the cached account or group from lldap, unless this spec has had a dry run."""
+        """Reread the account or group for the first dry run of a spec or reconcile-at value."""
         entry = self.entry_of(resource)
         if entry is not None and not is_repeated_dry_run(resource):
             with self.directory.reading(resource, entry_locks(resource, [entry])):

@@ -6,7 +6,7 @@ includeGroups adds the members of other groups, and exactMembers removes *undecl
 no object asks for.
 
 lldap has three *built-in* groups, such as lldap_admin. The operator creates an LldapGroup for each
-of them (a *virtual group* in the code), and changes only their members. `builtin.py` handles these.
+of them (a *virtual group* in the code) to manage their members. `builtin.py` handles these.
 
 For example, an admin applies the LldapGroup staff with `includeGroups: [developers]` and
 `exactMembers: true`. `reconciler.py` creates or adopts the group in lldap, and `access.py` adds the

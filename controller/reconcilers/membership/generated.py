@@ -1,7 +1,8 @@
 """Maintains a generated LldapMembership for each name in an LldapUser's spec.groups.
 
 The user joins the group only after the API server has admitted that object. So admission policies
-for LldapMemberships also apply to spec.groups.
+for LldapMemberships also apply to spec.groups. No object is generated for a group if a person has
+applied an active LldapMembership for the same user and group.
 """
 
 from collections.abc import Sequence

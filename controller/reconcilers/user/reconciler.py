@@ -251,8 +251,9 @@ class UserReconciler:
     def _plan_revocations_after_password(self, ctx: UserContext) -> list[Leave]:
         """Return the groups that the account leaves only because its password is not replaced yet.
 
-        An adopted account may join no group until the operator has replaced its password. It can
-        therefore lose a group that it would keep through includeGroups after such a join.
+        With passwordPolicy Manage or Generate, an adopted account may join no group until the
+        operator has set or verified its password. The account can therefore lose a group that it
+        would keep through includeGroups after such a join.
         """
         if ctx.created or not awaits_new_password(ctx.resource, self.directory.latest(ctx.user)):
             return []
