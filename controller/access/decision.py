@@ -38,8 +38,8 @@ def decide_all(account: AccountFacts, group_ids: Iterable[int]) -> list[Decision
 def decide(account: AccountFacts, group: GroupFacts) -> Decision:
     """Decide whether the account belongs in the group.
 
-    This is the only function that makes that decision. It combines the grants, and then applies the
-    exceptions for disabled accounts, protected accounts and pending admission.
+    Combine the grants, and then apply the exceptions for disabled accounts, protected accounts and
+    pending admission. The recycle bin's lock-out removes members without calling this function.
     """
     recorded = (*group.grants, *group.foreign_grants)
     if account.is_own_account:
@@ -257,8 +257,8 @@ def _is_undeclared_member(
 
     return not (
         any(map(counts, effective))
-        # An explicit LldapMembership protects its account from exactMembers even if the account
-        # has no LldapUser, as is usual for lldap's initial admin.
+        # An explicit LldapMembership in the LldapGroup's namespace protects its account from
+        # exactMembers even if the account has no LldapUser, as is usual for lldap's initial admin.
         or any(
             exempts(m.resource, owner, group.group) for m in group.memberships if not m.has_expired
         )

@@ -56,9 +56,9 @@ def is_protected(view: CacheView, account: Account) -> bool:
 def protecting_groups(view: CacheView, namespace: str, entry: Entry) -> list[str]:
     """Return the built-in groups that keep objects in `namespace` from changing the account.
 
-    These are the account's built-in groups that the namespace has no permission to grant. Otherwise
-    a tenant could, for example, set the password of an account that was made an admin in lldap's
-    web UI.
+    Without this protection, a tenant could, for example, set the password of an account that was
+    made an admin in lldap's web UI. A group is not returned if it allows the namespace, or if it
+    did so when the namespace added the account. With LLDAP_ADOPTION=Always, the list is empty.
     """
     if isinstance(entry, Group) or view.settings.may_write_privileged(namespace):
         return []

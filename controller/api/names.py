@@ -36,7 +36,8 @@ ACCOUNT_ANNOTATION: Final = f"{GROUP}/account"
 PASSWORD_REVOKED_ANNOTATION: Final = f"{GROUP}/password-revoked"
 TEMPLATE_KEYS_ANNOTATION: Final = f"{GROUP}/template-keys"
 
-# This entry in an LldapGroup's spec.allowedNamespaces allows users from every namespace.
+# This entry in an LldapGroup's spec.allowedNamespaces allows users from every namespace. It is not
+# valid for lldap_admin and lldap_password_manager.
 ALL_NAMESPACES: Final = "*"
 # The groups that give privileges in lldap, such as lldap_admin, have names with this prefix.
 RESERVED_GROUP_PREFIX: Final = "lldap_"

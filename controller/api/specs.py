@@ -199,7 +199,10 @@ def read_object(kind: Object, value: object, path: str) -> dict[str, Any]:
 
 
 def find_violations(kind: Object, value: object, path: str) -> list[InvalidSpec]:
-    """Return all validation errors of `value`, whereas `read_object` raises only the first."""
+    """Return the validation errors of `value`, whereas `read_object` raises only the first.
+
+    One error can hide others. For example, a rule is skipped if it reads an invalid field.
+    """
     errors: list[InvalidSpec] = []
     _read(kind, value, path, errors)
     return errors

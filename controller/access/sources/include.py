@@ -88,8 +88,8 @@ def _find_path(
     """Find the shortest chain of inclusions to a group that the account is directly in.
 
     A chain that adds the account is preferred to a chain that only keeps it. A membership that
-    itself came from includeGroups does not count, because otherwise groups that include each other
-    would keep their members forever.
+    itself came from includeGroups of an active LldapGroup does not count, because otherwise groups
+    that include each other would keep their members forever.
     """
     level = [_Path(account.groups[first.group.id], first.adds)]
     seen, keeping = {top.group.id}, None

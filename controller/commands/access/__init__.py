@@ -12,6 +12,6 @@ For example, for `kubectl lldap access --user alice`:
    "spec.groups of people/alice".
 3. `formats.py` formats the rows as a table, as JSON or as CSV.
 
-With `--undeclared`, the command instead lists the accounts and groups that have no Kubernetes
-object. Read `command.py` first, which runs these steps.
+With `--undeclared`, the command instead lists the accounts and groups that no object in this
+cluster manages. Read `command.py` first, which runs these steps.
 """

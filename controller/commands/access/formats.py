@@ -26,7 +26,7 @@ def membership_fields(row: Row) -> Fields:
 
 
 def undeclared_fields(entry: Undeclared) -> Fields:
-    """Return the JSON and CSV fields for an account or group that has no Kubernetes object."""
+    """Return the JSON and CSV fields for an account or group that this cluster does not manage."""
     groups, members = (entry.related, ()) if entry.kind == "user" else ((), entry.related)
     values = (entry.kind, entry.name, entry.state, entry.is_privileged, [*groups], [*members])
     return dict(zip(UNDECLARED_COLUMNS, values, strict=True))
