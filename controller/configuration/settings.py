@@ -103,7 +103,8 @@ class Settings:
     def may_adopt(self, namespace: str, *, privileged: bool) -> bool:
         """Return whether LLDAP_ADOPTION lets an object in `namespace` adopt an account or group.
 
-        This applies to an account or group that has no owner, and no invitation for the object.
+        This applies to an account or group that has no owner. The caller skips this check if the
+        object has an invitation, or takes back an account or group that its namespace owned before.
         """
         if self.adoption is Adoption.IF_UNPRIVILEGED:
             return not privileged or self.grants_privileges(namespace)

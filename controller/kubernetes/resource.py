@@ -48,7 +48,8 @@ def reserves_name(resource: Resource, *, is_named: bool = False) -> bool:
     """Return whether the object competes with other objects for its username or group name.
 
     A paused object does, and an object that is being deleted does not. An object in dry-run
-    competes only if `is_named` is set, which means that the current owner names it as successor.
+    competes only if `is_named` is set, which means that it is the named successor of the current
+    owner, or of the deleted owner of an account or group in the recycle bin.
     """
     return not resource.deleting and (is_named or not in_dry_run(resource))
 

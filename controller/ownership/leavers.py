@@ -31,8 +31,8 @@ def former_uuid(settings: Settings, mirror: Mirror, user: Resource) -> str:
 
     The result is empty if the operator may create a new account. The uuid comes from status.uuid,
     or from the note about the deletion that the operator stores on the group lldap_admin. The
-    status needs no valid signature, because a forged uuid can only prevent a creation. An existing
-    note counts even if LLDAP_RECREATE_DELETED_ACCOUNTS has been turned on since.
+    signature of the status is not checked. An existing note counts even if
+    LLDAP_RECREATE_DELETED_ACCOUNTS has been turned on since.
     """
     is_guarded = (
         not settings.recreate_deleted_accounts and user.spec.get("passwordPolicy") in _OF_PEOPLE

@@ -109,7 +109,8 @@ class Ownership:
         """Return whether the account has the LldapUser's username but belongs to another person.
 
         That happens when the LldapUser's own account was deleted in lldap, and a new account was
-        created with the same username and another e-mail address.
+        created with the same username and another e-mail address. The result is False if the
+        operator may re-create the deleted account (see `leavers.py`).
         """
         is_other = is_namesake(self._settings, self._mirror, resource, entry)
         return is_other and not self.is_named_as_owner(resource, entry)
@@ -287,6 +288,8 @@ class Ownership:
 
     def dead(self, kind: Kind, owner_attr: OwnerAttribute) -> bool:
         """Return whether the object that an owner attribute names no longer exists.
+
+        An object that has moved to another instance counts as gone too.
 
         If the informer cache lacks an object of this cluster, the API server has to confirm that
         the object is gone. Errors of that request are raised, so an outage never frees an entry.

@@ -49,8 +49,10 @@ class PendingStatuses:
     has set and may therefore clear. The data is only in memory, so after a restart the operator
     relies on lldap and the stored statuses.
 
-    The class takes no lock, because only one worker at a time reconciles an object. `server`
-    returns the uuid that identifies this operator's lldap server.
+    The class takes no lock, although an object's data is not changed only by the worker that
+    reconciles it. For example, a hand-over calls `made` for the successor.
+
+    `server` returns the uuid that identifies this operator's lldap server.
     """
 
     def __init__(self, kube: Kube, server: Callable[[], str | None]) -> None:
