@@ -56,10 +56,16 @@ def former_cluster_values(owner: Resource, entry: Entry) -> tuple[str, ...]:
 
     The value names the previous owner's cluster. If that cluster later turns out to be this
     cluster's predecessor (LLDAP_DEAD_CLUSTERS), the account no longer counts as taken from another
-    namespace. The result is empty if the account already has a `taken-from` value.
+    namespace.
+
+    The result is empty if a `taken-from` value or status.takenFrom already records the account as
+    taken. The former owner may then be unrelated to that record, for example after an older lldap
+    backup is restored, and naming its cluster could wrongly clear status.takenFrom.
     """
+    if _find(entry, _TAKEN_FROM_PREFIX) or _taken_from_in_status(owner, entry):
+        return ()
     former = former_owner(owner, entry)
-    if former is None or former.namespace != owner.namespace or _find(entry, _TAKEN_FROM_PREFIX):
+    if former is None or former.namespace != owner.namespace:
         return ()
     return (_CLUSTER_PREFIX + former.cluster,)
 
@@ -140,6 +146,11 @@ def taken_from(settings: Settings, owner: Resource, entry: Entry) -> str | None:
     if namespace := _find(entry, _TAKEN_FROM_PREFIX):
         is_own = settings.is_responsible_for(_find(entry, _CLUSTER_PREFIX), settings.instance)
         return None if is_own else namespace
+    return _taken_from_in_status(owner, entry)
+
+
+def _taken_from_in_status(owner: Resource, entry: Entry) -> str | None:
+    """Return status.takenFrom, or None if the status describes another account."""
     return owner.status.get(TAKEN_FROM) if owner.status.get("uuid") == entry.uuid else None
 
 

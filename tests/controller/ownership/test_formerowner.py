@@ -4,7 +4,7 @@ import pytest
 
 from controller.api.names import FORMER_OWNER_ATTRIBUTE
 from controller.configuration.values import Adoption
-from tests.support.bed import Bed
+from tests.support.bed import CLUSTER, Bed
 from tests.support.directory import Directory, owner_attr
 
 KINDS = ("LldapUser", "LldapGroup")
@@ -84,6 +84,62 @@ def test_status_taken_from_names_former_namespace_of_adopted_account(bed, direct
 
     directory.set_owner_attr("dana", "invite default team-b/dana")
     bed.start()
+    bed.settle()
+    assert taken_from(bed) is None
+
+
+def retain_account(bed, former_owner):
+    """Leave the account dana without an owner, as if `former_owner` had retained it."""
+    Directory(bed).set_owner_attr("dana", None)
+    with bed.lldap.database() as store:
+        store.state.users.row("dana").attributes[FORMER_OWNER_ATTRIBUTE] = [former_owner]
+
+
+def take_account(bed, namespace, cluster):
+    """Let team-b/dana adopt an account that was retained in the given namespace and cluster."""
+    bed.user("dana", deletionPolicy="Retain")
+    bed.settle()
+    bed.delete("LldapUser", "dana")
+    bed.settle()
+    retain_account(bed, owner_attr("uid-1st", "dana", namespace, cluster=cluster))
+    bed.start()
+    bed.user("dana", "team-b")
+    bed.settle()
+    assert taken_from(bed) == namespace
+
+
+@pytest.mark.parametrize(
+    ("source", "backup_cluster", "is_retained"),
+    [
+        (("team-a", CLUSTER), CLUSTER, False),
+        (("team-a", CLUSTER), CLUSTER, True),
+        (("team-a", CLUSTER), "dead", False),
+        (("team-b", "other"), CLUSTER, False),
+    ],
+)
+def test_status_taken_from_survives_backup_with_former_owner_in_own_namespace(
+    source, backup_cluster, is_retained
+):
+    bed = Bed(dead_clusters=frozenset({"dead"}))
+    take_account(bed, *source)
+    directory = Directory(bed)
+    current = directory.owner_attr("dana")
+    older = owner_attr("uid-0", "before", "team-b", cluster=backup_cluster)
+    if is_retained:
+        retain_account(bed, older)
+    else:
+        directory.set_owner_attr("dana", older)
+        with bed.lldap.database() as store:
+            store.state.users.row("dana").attributes.pop(FORMER_OWNER_ATTRIBUTE)
+    bed.start()
+    bed.settle()
+    assert directory.owner_attr("dana") == current
+    assert taken_from(bed) == source[0]
+
+
+def test_status_taken_from_is_cleared_once_former_cluster_is_listed_as_dead(bed):
+    take_account(bed, "team-b", "other")
+    bed.start(settings={"dead_clusters": frozenset({"other"})})
     bed.settle()
     assert taken_from(bed) is None
 
