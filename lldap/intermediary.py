@@ -15,7 +15,7 @@ _OWN_401 = re.compile(
 )
 _OWN_STATUSES = frozenset({200, 400, 404, 405, 408, 409, 431, 500})
 _HTML = re.compile(rb"\s*<(?:!doctype|html|head|body)", re.IGNORECASE)
-# lldap serves its web UI at every path that it does not know.
+# lldap responds with its web UI to a GET request for a path that it does not know.
 _OWN_PAGE = b"<title>LLDAP Administration</title>"
 # Traefik and other proxies that are written in Go send these bodies on their error responses.
 _PROXY_TEXTS = frozenset({b"404 page not found", b"Internal Server Error"})

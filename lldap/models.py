@@ -155,7 +155,8 @@ class User:
     def password_modified_date(self) -> str | None:
         """When the password was last set, or the creation date if it was never set.
 
-        It is None if this version of lldap does not report the date.
+        It is None if this version of lldap does not report the date. An upgrade from such a version
+        sets the date of all existing accounts to the time of the upgrade.
         """
         return single(self.attributes, "password_modified_date")
 

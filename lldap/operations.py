@@ -93,7 +93,8 @@ class Client:
         """Read all of lldap, but take the attributes of accounts with a photo from `cached`.
 
         Such an account is downloaded in full if its names, e-mail address, uuid or groups have
-        changed. It is also downloaded after a password change, unless lldap runs on PostgreSQL.
+        changed. It is also downloaded after a password change, if lldap can filter by the date of
+        the password. On PostgreSQL, for example, lldap cannot.
         """
         return self._bulk.directory({user_key(user) for user in known}, cached)
 

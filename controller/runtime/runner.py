@@ -164,8 +164,8 @@ class Runner:
     ) -> bool:
         """Start the informers, wait for their caches, then wait until this replica may write.
 
-        Return False if the process must exit first. The election starts only after the caches have
-        synced, so that a replica that cannot list objects does not take the Lease from a healthy
+        Return False if the process must exit first. The election starts once `has_synced` returns
+        true, so that a replica that is still unable to work does not take the Lease from a healthy
         replica.
         """
         for informer in informers:

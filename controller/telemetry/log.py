@@ -1,7 +1,7 @@
 """Configures the operator's log, as plain text or as one JSON object per line.
 
-Third-party libraries log only at WARNING and above, whatever LOG_LEVEL says. At DEBUG, the
-Kubernetes client would log whole responses, including Secrets, and urllib3 every request path.
+Third-party libraries log only at WARNING and above, whatever LOG_LEVEL says. At DEBUG, urllib3
+would log every request path, for example.
 """
 
 import datetime

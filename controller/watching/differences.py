@@ -146,7 +146,7 @@ class DifferenceHandler:
     # --- Priorities and delays -----------------------------------------------------------------
 
     def _queue(self, keys: Iterable[_Key], delay: float, priority: int = PRIORITY_WAITED) -> None:
-        """Enqueue the keys. With a `delay`, their reconciles change nothing until it has passed.
+        """Enqueue the keys. A `delay` asks their reconciles to postpone repairs in lldap.
 
         The default priority is below that of changes in Kubernetes. A restored lldap database can
         affect every object, and a person's edit should not wait behind all of them.

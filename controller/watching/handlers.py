@@ -94,10 +94,10 @@ class KindHandler:
     | another client writes the status or the finalizers | the object, at low priority |
     | an LldapMembership is generated for spec.groups | the object, at low priority |
     | the operator's own write of the status or the finalizers comes back | not the object |
-    | the object is added or removed, or `_relevant_parts` changes | the related objects |
+    | the object is added or removed, or `_relevant_parts` changes | usually the related objects |
 
-    Reflector threads call the handler one at a time, so it must not block. A change that the
-    operator made itself does not raise the priority of keys that are already queued.
+    Reflector threads call the handler one at a time, so it must not block. A change of the status
+    alone does not raise the priority of related objects that are already queued.
 
     `unless_wrote` calls its action unless the operator itself wrote that version of the object.
     `gone` is called with the last state of a deleted object.
@@ -130,7 +130,7 @@ class KindHandler:
         if self._is_foreign(obj):
             return
         # A generated LldapMembership is not urgent. The LldapUser's reconcile adds the account to
-        # the group, and the LldapMembership only reports the result in its status.
+        # the group, so the LldapMembership usually just reports the result in its status.
         is_news = not initial and self._owning_user(obj) is None
         self._queues.add(
             self._kind.kind, _key(obj), PRIORITY_CHANGED if is_news else PRIORITY_LISTED

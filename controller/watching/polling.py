@@ -18,8 +18,9 @@ that does not request them.
 PHOTO_BYTES_A_SECOND = 8_000
 """The average bandwidth that polls may use to download photos, about 0.7 GB a day."""
 
-# Commands print this note for a disabled account that has a photo. The operator reads such an
-# account every minute, regardless of PHOTO_BYTES_A_SECOND.
+# Commands print this note for a disabled account with a photo if lldap cannot filter by the date of
+# the password, as on PostgreSQL. The operator then downloads the photo every minute, regardless of
+# PHOTO_BYTES_A_SECOND.
 PHOTO_COST = "the operator downloads its photo every minute, to see whether a password was set"
 PHOTO_FIX = (
     f"to remove the photo, {webui.open_entry('Users', 'the account')}, click Clear beside Avatar, "

@@ -75,9 +75,9 @@ class Queues:
     or higher) of equal priority, the kinds take turns. Among background keys, the kinds follow the
     order of NAMED_FIRST.
 
-    If there are several workers, background keys never occupy all of them, so an urgent key finds a
-    free worker. Just after an urgent key is added, background keys get even fewer workers, because
-    more changes usually follow.
+    If there are several workers, background keys never occupy all of them, so some workers remain
+    for urgent keys. Just after an urgent key is added, background keys get even fewer workers,
+    because more changes usually follow.
 
     Delays run on the monotonic clock, but many are computed from a time of day, such as an expiry
     or the end of a stay in the recycle bin. When the wall clock jumps forward, all delays therefore

@@ -10,9 +10,8 @@ from informers import Registration, SharedInformer
 def run_reflectors(informer: SharedInformer, loops: Loops) -> None:
     """Start one thread for each reflector. These threads also call the event handlers.
 
-    The operator's handlers only enqueue keys, and most events are its own writes, which enqueue
-    nothing. Waking a separate handler thread would cost more than the call itself. Use
-    `run_informer` instead if a handler may block.
+    The operator's handlers do little more than enqueue keys, so waking a separate handler thread
+    would cost more than the call itself. Use `run_informer` instead if a handler may block.
     """
     for registration in informer.registrations:
         registration.on_pending(partial(_deliver, registration, threading.Lock()))

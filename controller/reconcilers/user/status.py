@@ -158,7 +158,7 @@ def _why_missing(ctx: UserContext, beginning: str, group: str, cause: Cause) -> 
 
 
 def warn_of_ignored_fields(resource: Resource, events: EventRecorder) -> None:
-    """Send a Warning event for each spec field that has no effect, once for each generation."""
+    """Send a Warning event for each ignored spec field, unless this generation was observed."""
     if resource.recorded.get("observedGeneration") != resource.generation:
         for message in find_ignored_user_fields(resource.spec).values():
             events.warning(resource, EventReason.FIELD_IGNORED, f"{resource.key}: {message}")
