@@ -18,6 +18,7 @@ from lldap.clock import Clock, Deadline
 from lldap.documents import API_VERSION, Document
 from lldap.errors import (
     BadAnswer,
+    LldapError,
     LoginRefused,
     OutcomeUnknown,
     Refused,
@@ -26,6 +27,7 @@ from lldap.errors import (
     Unavailable,
 )
 from lldap.graphql import Request
+from lldap.intermediary import describe_interception
 from lldap.names import user_key
 from lldap.responses import data_of, json_object
 from lldap.transport import Answer, BeforeSend, Transport
@@ -39,6 +41,11 @@ _REFRESH = "/auth/refresh"
 _JSON = {"Content-Type": "application/json"}
 # The token's length is limited because lldap accepts at most 131,072 bytes of headers.
 _TOKEN = re.compile(r"[\x21-\x7e]{1,130000}")
+_INTERCEPTED_401 = describe_interception(401)
+_INTERCEPTED_LOGIN = (
+    f"{_INTERCEPTED_401}. It is also possible that lldap refused the login and the proxy replaced "
+    "the response, so check the operator's username and password second"
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -156,7 +163,7 @@ class Session:
         # /auth endpoints use the same 401 for a missing privilege as for a bad token. If they
         # refuse this login again, another renewal would not help and is skipped.
         self._refused_generation = 0
-        self._refused: tuple[Credentials, LoginRefused] | None = None
+        self._refused: tuple[Credentials, LldapError] | None = None
 
     @property
     def generation(self) -> int:
@@ -170,9 +177,10 @@ class Session:
         with self._lock:
             return self._newest.time if self._newest else None
 
-    def refusal(self) -> LoginRefused | None:
-        """Return the error of the last login attempt if lldap refused it, or else None.
+    def refusal(self) -> LldapError | None:
+        """Return the error of the last login attempt if it was refused, or else None.
 
+        A proxy's HTTP 401 counts as a refusal, because it may have replaced lldap's own response.
         Also return None if the credentials have changed since that attempt.
         """
         refused = self._refused
@@ -375,6 +383,11 @@ class Session:
                 # Store a copy of the error, because the copy does not keep the traceback alive.
                 self._refused = credentials, copy.copy(error)
                 raise
+            except BadAnswer as error:
+                if is_intercepted_401(error):
+                    error.args = (_INTERCEPTED_LOGIN,)
+                    self._refused = credentials, copy.copy(error)
+                raise
             now = self._clock.monotonic()
             return Login.of(self.generation + 1, credentials.username, now, token)
 
@@ -399,6 +412,16 @@ class Session:
     def _observe_call(self, operation: str, outcome: str, seconds: float) -> None:
         self._metrics.observe_call(operation, outcome, seconds)
         _LOG.debug("lldap %s: %s in %.3f s", operation, outcome, seconds)
+
+
+def is_intercepted_401(error: Exception) -> bool:
+    """Return whether a proxy in front of lldap has responded to a request with HTTP 401."""
+    return isinstance(error, BadAnswer) and str(error) in {_INTERCEPTED_401, _INTERCEPTED_LOGIN}
+
+
+def is_intercepted_login(error: Exception) -> bool:
+    """Return whether a proxy has responded to the operator's own login with HTTP 401."""
+    return isinstance(error, BadAnswer) and str(error) == _INTERCEPTED_LOGIN
 
 
 def _object(asked: Asked, answer: Answer) -> dict[str, Any]:

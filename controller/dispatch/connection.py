@@ -91,8 +91,8 @@ class Connection:
         token, which avoids a login at every probe. This works because lldap reads an account's
         groups from its database and not from the token.
 
-        While lldap refuses the login, the pause between attempts doubles, up to
-        LONGEST_LOGIN_PAUSE. A change of the operator's credentials ends the pause.
+        While lldap or a proxy refuses the login with HTTP 401, the pause between attempts doubles,
+        up to LONGEST_LOGIN_PAUSE. A change of the operator's credentials ends the pause.
         """
         now, refusal = self._clock.monotonic(), self._session.refusal()
         if refusal is None or self._refused_since is None:

@@ -27,6 +27,7 @@ from lldap import (
 from lldap.errors import SecondFactorRequired
 from lldap.opaque import InvalidMessage
 from lldap.passwords import PasswordNotConfirmed, UnsupportedServer
+from lldap.session import is_intercepted_login
 
 Text = Callable[[BaseException], str]
 
@@ -258,7 +259,8 @@ def explain_probe(error: Exception) -> ReasonedError:
 def closes_gate(error: Exception) -> bool:
     """Return whether the error must trip the circuit breaker, which stops all work on lldap."""
     row = row_of(error)
-    return row is not None and row.closes_gate
+    # A proxy's 401 may hide a wrong password, and each worker would then fail its own login.
+    return is_intercepted_login(error) or (row is not None and row.closes_gate)
 
 
 def quiet_retries(error: Exception) -> int:

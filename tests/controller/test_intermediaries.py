@@ -36,11 +36,13 @@ def test_status_and_commands_report_login_portal_in_front_of_lldap(bed):
         assert BEFORE_LLDAP in said
         assert "address of lldap's Service, or add an exception to the proxy" in said
         assert "refuses the operator's login" not in said
+        assert "so check the operator's username and password second" in said
         assert "locked-out" not in said
     for words in (["access"], ["deletions"], ["export"]):
         assert BEFORE_LLDAP in run_on(bed, *words).said, words
     bed.lldap.hooks.clear()
-    bed.until(lambda: bed.ready("LldapUser", "alice") == ("True", "Verified"), seconds=10)
+    # The pause between logins is at most as long as the refusals have lasted, plus one probe.
+    bed.until(lambda: bed.ready("LldapUser", "alice") == ("True", "Verified"), seconds=35)
 
 
 def test_login_and_graphql_errors_blame_proxy_when_response_is_not_from_lldap(bed):

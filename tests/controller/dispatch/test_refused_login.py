@@ -3,7 +3,10 @@
 import pytest
 
 from controller.commands.cluster.connections import AdminCredentials
-from lldap import Session
+from controller.dispatch.errors import closes_gate
+from lldap import BadAnswer, Session
+from sandbox.lldap.exchange import Response
+from sandbox.lldap.faults import answer
 from tests.support.accounts import LOGIN, calls_of
 from tests.support.bed import Bed
 from tests.support.directory import Directory
@@ -31,6 +34,23 @@ def test_refused_logins_back_off_and_corrected_password_is_tried_immediately(rea
     while bed.clock.monotonic() < end:
         bed.clock.advance(bed.operator.gate.step())
     assert 600 < len(calls_of(bed, LOGIN)) < 1_500
+    readings[:] = [RIGHT]
+    bed.operator.gate.step()
+    assert bed.operator.gate.is_open
+
+
+def test_logins_back_off_when_proxy_replaces_the_401_with_its_own_page():
+    readings = ["wrong"]
+    bed = start(readings)
+    bed.lldap.hooks.append(answer(Response(401, [], b"<html>401</html>")))
+    end = bed.clock.monotonic() + 600
+    while bed.clock.monotonic() < end:
+        bed.clock.advance(bed.operator.gate.step())
+    assert 5 < len(calls_of(bed, LOGIN)) < 20
+    with pytest.raises(BadAnswer, match="username and password second") as raised:
+        bed.operator.directory.client.read_directory()
+    assert closes_gate(raised.value)
+    bed.lldap.hooks.clear()
     readings[:] = [RIGHT]
     bed.operator.gate.step()
     assert bed.operator.gate.is_open
