@@ -2,14 +2,15 @@
 
 import pytest
 
+from controller.api import API_VERSION
 from controller.dispatch.errors import explain
 from informers import ApiFailure, RawResponse, RestClient, StatusKind
 from lldap import Answer, Forbidden, LoginRefused
 from lldap.classify import LOGIN, Asked, http_error
 from sandbox.lldap.exchange import Response
-from sandbox.lldap.faults import answer
+from sandbox.lldap.faults import answer, on
 from tests.informers.faketransport import FakeTransport
-from tests.support.commandline import run_on
+from tests.support.commandline import operator_settings, run_on
 
 PAGE = b"<html>\r\n<head><title>CANARY</title></head></html>"
 HTML = [("content-type", "text/html")]
@@ -117,3 +118,51 @@ def test_commands_do_not_advise_a_role_when_a_proxy_answers_403(bed):
         assert ran.code != 0
         assert BEFORE_THE_API in said, words
         assert "Role" not in said
+
+
+@pytest.mark.parametrize("path", [LOGIN, "users"])
+@pytest.mark.parametrize(("status", "code"), [(401, 2), (403, 3)])
+def test_adopt_and_export_exit_with_2_for_401_of_a_proxy_and_3_for_403(bed, path, status, code):
+    bed.lldap.hooks.append(on(path, answer(Response(status, HTML, PAGE)), times=100))
+    for command in ("adopt", "export"):
+        ran = run_on(bed, command)
+        assert ran.code == code
+        assert BEFORE_LLDAP in ran.said
+
+
+def behind_proxy(bed, is_refused):
+    """Return an API client whose proxy responds with 403 to the paths that `is_refused` selects."""
+    api = bed.operators_transport()
+    api.before = lambda call: RawResponse(403, {}, PAGE) if is_refused(call.path) else None
+    return RestClient(api, call_seconds=8)
+
+
+@pytest.mark.parametrize("refused", ["/v1alpha1/lldapusers", "/lldapusers"])
+def test_disable_succeeds_when_a_proxy_refuses_only_the_listing(bed, refused):
+    bed.user("alice")
+    bed.settle()
+    rest = behind_proxy(bed, lambda path: path.endswith(refused))
+    ran = run_on(bed, "disable", "alice", "--yes", rest=rest, namespace="team-a")
+    assert ran.code == 0, ran.said
+
+
+@pytest.mark.parametrize("refused", ["/secrets", "/secrets/s"])
+def test_plan_shows_changes_when_a_proxy_refuses_only_secrets(bed, tmp_path, refused):
+    bed.secret("s", b"correct horse battery")
+    bed.settle()
+    (tmp_path / "bob.yaml").write_text(
+        f"apiVersion: {API_VERSION}\nkind: LldapUser\nmetadata: {{name: bob, namespace: team-a}}\n"
+        "spec: {username: bob, email: bob@example.org, passwordPolicy: Manage,\n"
+        "  passwordSecretRef: {name: s, key: password}}\n"
+    )
+    ran = run_on(bed, "plan", tmp_path, rest=behind_proxy(bed, lambda path: path.endswith(refused)))
+    assert ran.code == 1, ran.said
+
+
+def test_doctor_checks_watched_namespaces_when_a_proxy_refuses_the_cluster_wide_listing(bed):
+    bed.user("alice", passwordPolicy="Manage", passwordSecretRef={"name": "s", "key": "password"})
+    bed.settle()
+    rest = behind_proxy(bed, lambda path: path.endswith("/v1alpha1/lldapusers"))
+    environ = operator_settings(bed) | {"WATCH_NAMESPACES": "team-a"}
+    ran = run_on(bed, "doctor", "--timeout=0.01", rest=rest, environ=environ)
+    assert "team-a/alice" in ran.said, ran.said

@@ -1,6 +1,7 @@
 """Lists the objects, checks that the operator can serve them, and compares them with lldap."""
 
 from collections import defaultdict
+from http import HTTPStatus
 
 from controller.access.formergroups import is_former_object
 from controller.api import LLDAP_USER, Kind
@@ -10,7 +11,7 @@ from controller.api.passwordsecret import SECRET_REFUSED
 from controller.api.reasons import Reason
 from controller.commands.checks.owners import owned_entries
 from controller.commands.checks.unixids import ADVICE, describe_shared_ids
-from controller.commands.cluster.connections import is_forbidden, listed
+from controller.commands.cluster.connections import listed
 from controller.commands.cluster.installers import how_to_allow_secrets
 from controller.commands.cluster.permissions import may_create_secrets
 from controller.commands.doctor import (
@@ -34,7 +35,7 @@ from controller.harness import Resource, Service, ready_of
 from controller.kubernetes.resource import instance_of, service
 from controller.login.record import GENERATING, policy_of
 from controller.ownership.recyclestate import recycle_state
-from informers import ApiFailure
+from informers import ApiFailure, StatusError
 from lldap import Directory
 from lldap.serverkey import ServerKey
 
@@ -56,8 +57,8 @@ class ObjectChecks:
         settings = self._servers.settings
         try:
             objects = list(listed(self._rest, None))
-        except ApiFailure as error:
-            if settings.namespaces is None or not is_forbidden(error):
+        except StatusError as error:
+            if settings.namespaces is None or error.code != HTTPStatus.FORBIDDEN:
                 raise
             self._unwatched_owners(settings)
             objects = [each for name in settings.namespaces for each in listed(self._rest, name)]

@@ -36,13 +36,14 @@ from controller.configuration.config import (
 )
 from controller.ownership.ownerattribute import Invitation
 from lldap import Forbidden, LldapError, LoginRefused, Unsupported
+from lldap.session import is_intercepted_401
 
 ALL: Final = 0
 # This exit code means that the command finished, but had to leave out some of the data.
 PARTLY: Final = 1
 MISTAKE: Final = 2
 # This exit code means that the files could not be written, or that a request to lldap failed, for
-# example in an outage. A refused login or missing privileges in lldap give MISTAKE instead.
+# example in an outage. A refused login, missing privileges or a proxy's 401 give MISTAKE instead.
 FAILED: Final = 3
 
 _USUAL_OPERATOR_NAMESPACE: Final = "lldap-operator"
@@ -84,7 +85,7 @@ def run_migration(arguments: argparse.Namespace, servers: Servers, out: TextIO, 
         return MISTAKE
     except LldapError as error:
         report.say(f"lldap: {error}")
-        return FAILED
+        return MISTAKE if is_intercepted_401(error) else FAILED
     except OutputError as error:
         report.say(str(error))
         return FAILED

@@ -3,6 +3,7 @@
 import sys
 import threading
 from collections.abc import Iterable, Iterator
+from http import HTTPStatus
 from typing import Final
 
 from controller.api import (
@@ -89,7 +90,7 @@ class Users:
             return self._list()
         except StatusError as error:
             own = self._servers.context and self._servers.context.namespace
-            if error.kind is not StatusKind.FORBIDDEN or self._namespace or not own:
+            if error.code != HTTPStatus.FORBIDDEN or self._namespace or not own:
                 raise
             self._namespace = own
         return self._list()
@@ -104,7 +105,7 @@ class Users:
         try:
             users = self.all()
         except StatusError as error:
-            if error.kind is not StatusKind.FORBIDDEN or not self._namespace:
+            if error.code != HTTPStatus.FORBIDDEN or not self._namespace:
                 raise
             # A Role that is limited by resourceNames does not allow listing. Get the LldapUser by
             # name instead, because most LldapUsers are named after their username.

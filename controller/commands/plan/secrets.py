@@ -10,6 +10,7 @@ import secrets
 from collections import defaultdict
 from collections.abc import Callable, Iterable
 from contextlib import suppress
+from http import HTTPStatus
 from typing import Final
 
 from controller.api import PasswordPolicy
@@ -69,7 +70,7 @@ class StagedSecrets:
                     if account := Resource(item).annotations.get(ACCOUNT_ANNOTATION):
                         self.generated[Resource(item).key] = account.partition("/")[2]
         except StatusError as error:
-            if error.kind is not StatusKind.FORBIDDEN:
+            if error.code != HTTPStatus.FORBIDDEN:
                 raise
             self._unknown[namespace] = _MAY_NOT_READ
 
@@ -159,7 +160,7 @@ class StagedSecrets:
             return {"kind": SECRET, "data": {}, **Kube(self._rest).secret(*key.split("/"))}
         except ApiFailure as error:
             kind = error.kind if isinstance(error, StatusError) else None
-            if kind is StatusKind.FORBIDDEN:
+            if isinstance(error, StatusError) and error.code == HTTPStatus.FORBIDDEN:
                 self._unknown.setdefault(key, _MAY_NOT_READ)
                 if key in self._password_keys:
                     return self._stand_in(key)
