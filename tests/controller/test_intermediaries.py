@@ -48,7 +48,7 @@ def test_status_and_commands_report_login_portal_in_front_of_lldap(bed):
 
 def test_login_and_graphql_errors_blame_proxy_when_response_is_not_from_lldap(bed):
     bed.settle()
-    client, session = bed.operator.directory.client, bed.operator._parts.session
+    client, session = bed.operator.directory.client, bed.operator._deps.session
     for status, body in [*RESPONSES, (404, b"404 page not found\n")]:
         bed.lldap.hooks[:] = [answer(Response(status, [], body))]
         for call in (session.renew, client.read_directory):
