@@ -41,7 +41,7 @@ from controller.ownership.recyclestate import (
     recycled_entries,
 )
 from controller.ownership.returning import real_addresses
-from controller.process.clock import Clock
+from controller.process.clock import Clock, ClockSteps
 from controller.reconcilers.common.changes import Update
 from controller.reconcilers.common.directory import E, LiveDirectory
 from controller.reconcilers.recyclebin.massdeletion import deleted_near, is_among_many
@@ -55,6 +55,8 @@ class _Seen(NamedTuple):
     state: RecycleState
     was_overdue: bool
     """Whether the entry's final deletion was already due when this process first saw that date."""
+    clock_steps: ClockSteps
+    """Detects jumps of the wall clock since the entry was last seen before its deletion was due."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -165,10 +167,13 @@ class RecycleBin:
         return seen.state if owner_attr == seen.state.owner_attr else None
 
     def _see(self, entry: Entry, state: RecycleState) -> None:
-        seen, is_overdue = self._seen.get(_key(entry)), state.delete_at < self.clock.now()
+        steps, now = ClockSteps(self.clock), self.clock.now()
+        seen, is_overdue = self._seen.get(_key(entry)), state.delete_at < now
         if seen is not None and (seen.uuid, seen.state.delete_at) == (entry.uuid, state.delete_at):
             is_overdue = seen.was_overdue
-        self._seen[_key(entry)] = _Seen(entry.uuid, state, is_overdue)
+            if state.delete_at <= now:
+                steps = seen.clock_steps
+        self._seen[_key(entry)] = _Seen(entry.uuid, state, is_overdue, steps)
 
     def states(self) -> list[RecycleState]:
         """Return the last seen state of each entry, without scanning the whole lldap cache."""
@@ -179,12 +184,15 @@ class RecycleBin:
         return _key(entry) in self._seen
 
     def was_overdue(self, entry: Entry) -> bool:
-        """Return whether the entry's deletion was already due when this process first saw it.
+        """Return whether the entry's deletion became due without this process waiting for it.
 
-        That happens after the operator was down, or after lldap's database was restored.
+        That happens after the operator was down, after lldap's database was restored, or when the
+        wall clock jumps past the due date. Call this only for an entry whose deletion is due.
         """
-        seen = self._seen.get(_key(entry))
-        return seen is None or seen.was_overdue
+        if (seen := self._seen.get(_key(entry))) is None:
+            return True
+        seen.clock_steps.detect()
+        return seen.was_overdue or seen.clock_steps.count > 0
 
     def write(self, entry: E, state: RecycleState, name: str = "") -> E:
         """Write the entry's owner and recycle-bin attributes to lldap, and return the new entry.

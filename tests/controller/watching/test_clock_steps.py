@@ -2,9 +2,12 @@
 
 import datetime
 
+import pytest
+
 from controller.harness import Result
 from controller.process.clock import ClockSteps
 from controller.watching.queues import Queues
+from tests.support.access import warnings
 from tests.support.bed import Bed
 from tests.support.clock import FakeClock
 from tests.support.directory import Directory
@@ -43,7 +46,7 @@ def test_user_and_membership_expire_within_a_minute_after_clock_jumps_forward():
     assert bed.ready("LldapMembership", "guest-family")[1] == "Expired"
 
 
-def test_recycle_bin_locks_out_and_deletes_within_a_minute_after_clock_jumps_forward():
+def test_recycle_bin_locks_out_and_deletes_on_time_after_clock_jumps_to_before_due_date():
     bed = SteppedBed(deletion_delay_seconds=1200, recycle_bin_seconds=3000)
     directory = Directory(bed)
     bed.group("family")
@@ -55,8 +58,29 @@ def test_recycle_bin_locks_out_and_deletes_within_a_minute_after_clock_jumps_for
     bed.clock.stepped_seconds = 1800
     bed.run(40, step=20)
     assert (directory.has_user("bob"), directory.members("family")) == (True, set())
+    bed.run(1200, step=200)
+    assert not directory.has_user("bob")
+    assert not warnings(bed, "DeletionPostponed")
+
+
+@pytest.mark.parametrize("seconds_in_bin", [30, 1500], ids=["before lock-out", "after lock-out"])
+def test_recycle_bin_locks_out_but_postpones_deletion_if_clock_jumps_past_due_date(seconds_in_bin):
+    bed = SteppedBed(deletion_delay_seconds=1200, recycle_bin_seconds=3000)
+    directory = Directory(bed)
+    bed.group("family")
+    bed.user("bob", groups=["family"])
+    bed.run(30, step=10)
+    bed.delete(USER, "bob")
+    bed.run(seconds_in_bin, step=seconds_in_bin / 3)
+    bed.start()
+    bed.run(30, step=10)
     bed.clock.stepped_seconds = 7200
-    bed.run(40, step=20)
+    bed.run(40, step=10)
+    assert (directory.has_user("bob"), directory.members("family")) == (True, set())
+    assert len(warnings(bed, "DeletionPostponed")) == 1
+    bed.run(2800, step=400)
+    assert directory.has_user("bob")
+    bed.run(400, step=200)
     assert not directory.has_user("bob")
 
 
