@@ -1,8 +1,9 @@
 """Handles the deletion of an LldapUser. See "Deleting an LldapUser" in docs/reference/access.md."""
 
+import threading
 from collections.abc import Callable
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 from controller.access.cacheview import CacheView
 from controller.access.generated import is_generated, new_generated
@@ -27,6 +28,7 @@ from controller.login.record import (
 from controller.login.status import PasswordStatus
 from controller.ownership.entries import lldap_name_of
 from controller.ownership.ownerattribute import Origin
+from controller.process.clock import Clock
 from controller.reconcilers.common.changes import Change, Update
 from controller.reconcilers.common.failures import Failures
 from controller.reconcilers.common.handler import Effect
@@ -70,11 +72,16 @@ class UserDeletion:
     begin: Callable[[Resource], UserContext]
     """Builds the context of a reconcile, and raises ReasonedError if the spec is invalid."""
     entries: EntryDeletion
+    clock: Clock
     queues: Queues
     members: MembershipWriter
     memberships: GeneratedMemberships
     logins: Logins
     events: EventRecorder
+    # This maps a namespace that was not Terminating to the monotonic time of its next check. The
+    # lock is held during a check too, so that users whose timers fire together share one request.
+    _next_checks: dict[str, float] = field(default_factory=dict)
+    _check_lock: threading.Lock = field(default_factory=threading.Lock)
 
     def deletion_effect(self, resource: Resource) -> Effect:
         """Return `Effect.ACCESS` if the finalizer must wait while lldap is down.
@@ -106,12 +113,31 @@ class UserDeletion:
             return False
         if policy_of(resource) not in ENFORCING:
             return True
-        if not self.entries.directory.gate.is_open and self._is_namespace_terminating(resource):
+        is_down = not self.entries.directory.gate.is_open
+        seconds = self._check_namespace(resource) if is_down else NAMESPACE_CHECK_SECONDS
+        if seconds is None:
             return False
         if not is_suspended(resource):
             # Check again later, because no watch event arrives if the namespace starts terminating.
-            self.queues.set_timer(resource, NAMESPACE_CHECK_SECONDS)
+            self.queues.set_timer(resource, seconds)
         return True
+
+    def _check_namespace(self, resource: Resource) -> float | None:
+        """Return the seconds until the namespace's next check, or None if it is Terminating.
+
+        A namespace that is not Terminating is checked once in NAMESPACE_CHECK_SECONDS. Terminating
+        is never remembered, because the namespace may be created again at any time.
+        """
+        with self._check_lock:
+            now = self.clock.monotonic()
+            for namespace in [name for name, due in self._next_checks.items() if due <= now]:
+                del self._next_checks[namespace]
+            if resource.namespace not in self._next_checks:
+                if self._is_namespace_terminating(resource):
+                    return None
+                now = self.clock.monotonic()
+                self._next_checks[resource.namespace] = now + NAMESPACE_CHECK_SECONDS
+            return self._next_checks[resource.namespace] - now
 
     def _is_namespace_terminating(self, resource: Resource) -> bool:
         """Return whether the API server says that the object's namespace is being deleted.

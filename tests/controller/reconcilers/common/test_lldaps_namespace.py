@@ -4,10 +4,14 @@ lldap cannot start again until its Terminating namespace is gone.
 """
 
 from contextlib import nullcontext
+from itertools import pairwise
 
 import pytest
 
+from controller.harness.client import ObjectClient
+from controller.reconcilers.user.deletion import NAMESPACE_CHECK_SECONDS
 from sandbox.lldap.faults import refuse
+from tests.support.bed import Bed
 from tests.support.directory import Directory
 from tests.support.lifecycle import VIRTUAL
 from tests.support.oneadmin import held
@@ -84,3 +88,27 @@ def test_mass_deletion_guard_holds_users_pruned_while_lldap_is_down(bed, restart
     bed.run(600, step=200)
     assert held(bed) == {"bob"}
     assert bed.login("bob", "what bob chose") == 200
+
+
+def test_deleted_users_share_one_namespace_check_without_delaying_namespace_deletion(monkeypatch):
+    bed, checks, admit = Bed(installed=True, **GUARD), [], ObjectClient.admit
+    names = ("authelia", "wiki", "forge")
+    for name in names:
+        bed.user(name, passwordPolicy="Generate", deletionPolicy="Retain")
+    bed.until(lambda: all(bed.current("LldapUser", name)[0] == "True" for name in names))
+    bed.lldap.hooks.append(refuse)
+    bed.until(lambda: not bed.operator.gate.is_open)
+
+    def record_check(*args):
+        checks.append(bed.clock.monotonic())
+        return admit(*args)
+
+    monkeypatch.setattr(ObjectClient, "admit", record_check)
+    for name in names:
+        bed.delete("LldapUser", name)
+        bed.run(4)
+    bed.until(lambda: len(checks) >= 4)
+    assert {later - earlier for earlier, later in pairwise(checks)} == {NAMESPACE_CHECK_SECONDS}
+    bed.admin.delete("/api/v1/namespaces/team-a")
+    bed.run(NAMESPACE_CHECK_SECONDS)
+    assert not any(bed.exists("LldapUser", name) for name in names)
