@@ -85,7 +85,7 @@ def test_new_user_becomes_ready_within_ten_seconds_after_api_server_outage():
     bed.run(110)
     bed.api_transport.before = starting
     # This request stands in for leader election, which calls the API server every two seconds.
-    bed.operator._parts.rest.get("/api/v1/namespaces/team-a")
+    bed.operator._deps.rest.get("/api/v1/namespaces/team-a")
     bed.user("alice")
     bed.until(lambda: bed.ready("LldapUser", "alice")[0] == "True", seconds=10)
 

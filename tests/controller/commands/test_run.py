@@ -89,7 +89,7 @@ def test_non_leader_replica_can_read_and_post_events_but_not_write_status(enviro
     kube = operator.kube
     with pytest.raises(NotLeader):
         kube.apply_status(USER, {})
-    assert operator._parts.session._before_write == made._elector.check_lease
+    assert operator._deps.session._before_write == made._elector.check_lease
     assert requests_of(server) == []
     # A replica does not need to be the leader to read objects or to post events.
     kube.namespace("lldap-operator")
@@ -114,7 +114,7 @@ def test_writes_are_allowed_after_first_elector_step_when_leader_election_is_off
 def test_hash_key_stays_in_use_when_key_file_is_deleted_during_startup(environ):
     made = assembly(environ)
     Path(environ["LLDAP_PASSWORD_HASH_KEY_FILE"]).unlink()
-    assert made._operator("cluster-1", NO_EVENTS)._parts.hash_key == b"k" * 32
+    assert made._operator("cluster-1", NO_EVENTS)._deps.hash_key == b"k" * 32
 
 
 def test_metrics_page_exposes_initial_gauges_of_assembled_operator(environ):
