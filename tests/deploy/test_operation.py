@@ -16,7 +16,7 @@ from tests.deploy.manifests import SECURE
 from tests.deploy.operators import HOME, SECOND, serve
 from tests.support.certificates import Authority
 from tests.support.cluster import namespace_controller
-from tests.support.envtest import wait_until
+from tests.support.envtest import START_SECONDS, wait_until
 from tests.support.kustomize import DEPLOY, overlay
 from tests.support.people import People, people
 
@@ -144,7 +144,7 @@ def test_secure_metrics_endpoint_requires_token_with_metrics_reader_role(
         METRICS_TLS_CERT_FILE=str(certificate),
         METRICS_TLS_KEY_FILE=str(key),
     )
-    wait_until(lambda: replica.probe("/healthz") == 200, "life")
+    wait_until(lambda: replica.probe("/healthz") == 200, "life", START_SECONDS)
     installed.make_namespace("monitoring")
     for name in ("prometheus", "stranger"):
         installed.kubectl("create", "serviceaccount", name, "-n", "monitoring")
