@@ -151,7 +151,7 @@ class BinSweeper:
             return ""
         return (
             f"It was found after its former time, {format_time(state.delete_at)}: lldap's database "
-            "was restored, or the operator was not running"
+            "was restored, the clock was stepped, or the operator was not running"
         )
 
     def _wait_for_turn(self, entry: Entry, state: RecycleState, facts: BinFacts) -> Result | None:
