@@ -211,7 +211,8 @@ class Reason(enum.StrEnum):
         ),
         (
             "Run the command in the message, which allows this one object to adopt the account or "
-            "group. Or ask an lldap admin to set `kubernetes-owner` to the value in the message."
+            "group. Or have an admin open it under Users or Groups in lldap's web UI, set the "
+            'field `Kubernetes-owner` to the value in the message, and click "Save changes".'
         ),
         (LLDAP_USER, LLDAP_GROUP),
     )

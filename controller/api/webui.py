@@ -38,6 +38,14 @@ def remove_from_group(name: str) -> str:
     return f"{open_entry('Users', name)}, and click the red X beside the group"
 
 
+def set_field(page: Page, name: str, attribute: str, value: str) -> str:
+    """Return instructions for setting an attribute of one account or group in lldap's web UI."""
+    return (
+        f'{open_entry(page, name)}, set the field {attribute.capitalize()} to "{value}", '
+        'and click "Save changes"'
+    )
+
+
 def clear_field(page: Page, name: str, attribute: str) -> str:
     """Return instructions for clearing an attribute of one account or group in lldap's web UI.
 

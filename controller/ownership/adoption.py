@@ -279,14 +279,18 @@ def with_invitation(beginning: str, settings: Settings, resource: Resource) -> s
 
     An admin can run a command or set the owner attribute by hand. If both instructions do not fit
     into a condition's message, only one is given, because an overlong message is cut in the middle.
+    If the names are so long that neither fits, the message ends with just the attribute's value.
     """
-    command = invite_command(
-        kind_of(resource), lldap_name_of(resource), resource.key, settings.instance
-    )
+    kind = kind_of(resource)
+    command = invite_command(kind, lldap_name_of(resource), resource.key, settings.instance)
     invitation = Invitation(settings.instance, resource.namespace, resource.name)
-    by_hand = f'have an lldap admin set its attribute kubernetes-owner to "{invitation}"'
-    messages = (f"{beginning}run {command}, or {by_hand}", f"{beginning}run {command}")
-    return next((each for each in messages if bounded(each) == each), beginning + by_hand)
+    page: webui.Page = "Groups" if kind is LLDAP_GROUP else "Users"
+    entry = "the group" if kind is LLDAP_GROUP else "the user"
+    by_hand = "have an admin " + webui.set_field(page, entry, MARK_ATTRIBUTE, str(invitation))
+    choices = (f"run {command}, or {by_hand}", f"run {command}", by_hand)
+    messages = (beginning + each for each in choices)
+    shortest = f'have an lldap admin set its attribute {MARK_ATTRIBUTE} to "{invitation}"'
+    return next((each for each in messages if bounded(each) == each), beginning + shortest)
 
 
 def _is_named(resource: Resource, entry: Entry | None) -> bool:

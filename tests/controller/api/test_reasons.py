@@ -91,3 +91,18 @@ def test_condition_message_keeps_advice_within_size_limit_when_names_are_long():
         f'set its attribute kubernetes-owner to "invite default team-a/{on.name}"'
     )
     assert "\ufffd" not in message
+
+
+def test_not_adopted_message_names_command_and_web_ui_steps_that_invite_the_object(bed):
+    web_ui = Directory(bed)
+    web_ui.make_user("christopher.alexander", "lldap_strict_readonly")
+    bed.start()
+    bed.user("christopher.alexander")
+    bed.settle()
+    message = bed.message("LldapUser", "christopher.alexander")
+    assert len(message.encode()) <= MAX_CONDITION_MESSAGE_BYTES
+    assert "`kubectl lldap export --invite --user christopher.alexander " in message
+    assert message.endswith(
+        "open the user under Users in lldap's web UI, set the field Kubernetes-owner to "
+        '"invite default team-a/christopher.alexander", and click "Save changes"'
+    )
