@@ -6,9 +6,9 @@ from dataclasses import dataclass, field, replace
 from typing import Self
 
 from controller.access.edge import Edge
-from controller.access.grants import Author, GrantRecord, stored_values
+from controller.access.grants import Author, Grant, GrantRecord, Source, stored_values
 from controller.access.recovery import GrantRecords
-from controller.access.specs import allows, has_disabled_address, named_groups
+from controller.access.specs import KEPT_AT_GENERATION, allows, has_disabled_address, named_groups
 from controller.api import LLDAP_GROUP, LLDAP_MEMBERSHIP
 from controller.api.names import DISABLED_BY, DISABLED_BY_SEAL
 from controller.api.reasons import Reason
@@ -199,10 +199,32 @@ class CacheView:
         operators, because those operators may have erased the attribute on purpose.
         """
         record = self.records.read(user, owner)
-        if owner is not None or stored_values(user):
+        if stored_values(user):
             return record
+        if owner is not None:
+            grants = {
+                key: tuple(map(self._with_author, each)) for key, each in record.grants.items()
+            }
+            return replace(record, grants=grants)
         authors = (each.author for each in record.all_grants())
         return record if any(not each or self.is_own(each) for each in authors) else GrantRecord()
+
+    def _with_author(self, grant: Grant) -> Grant:
+        """Name this operator as the author of a recovered grant that would otherwise look old.
+
+        The copy in an LldapUser's status names no authors, and neither did release 0.2. Grants of
+        that release keep a member whom includeGroups, or a group that has moved to another
+        namespace, no longer allows. A recovered grant gets that exception only if the LldapGroup's
+        status shows that the group has such members.
+        """
+        group = None if grant.author else self.mirror.group(grant.group_id)
+        owner = self.owner(group) if group else None
+        if owner is None or KEPT_AT_GENERATION in owner.recorded:
+            return grant
+        has_moved = not grant.shared and grant.namespace != owner.namespace
+        if grant.source is Source.INCLUDE or has_moved:
+            return replace(grant, author=self.author)
+        return grant
 
     def groups(self, group_ids: Iterable[int]) -> list[Group]:
         """Return the groups with these ids, sorted by id. Unknown ids are skipped."""

@@ -240,6 +240,42 @@ def test_admins_included_before_upgrade_stay_in_group_until_spec_changes():
     assert Directory(bed).members("ops") == set()
 
 
+def lose_record(bed, user):
+    with bed.lldap.database() as store:
+        store.update(store.state.users, user, columns={}, remove=[GRANTS_ATTRIBUTE], insert={})
+
+
+@pytest.mark.parametrize(("is_old", "members"), [(False, set()), (True, {"boss"})])
+def test_included_admin_with_grant_recovered_from_status_stays_only_if_kept_since_upgrade(
+    is_old, members
+):
+    bed = Bed()
+    allow(bed, ADMINS, "team-a")
+    bed.user("boss", OWN, groups=["lldap_admin"])
+    bed.group("ops", allowedNamespaces=["*"], includeGroups=["lldap_admin"])
+    bed.run(3)
+    assert Directory(bed).members("ops") == {"boss"}
+    bed.merge("LldapGroup", ADMINS, {"spec": {"allowedNamespaces": ["team-b"]}}, OWN)
+    if is_old:
+        forget_authors(bed, "boss")
+        bed.start()
+        resync(bed)
+    lose_record(bed, "boss")
+    bed.start()
+    resync(bed)
+    assert Directory(bed).members("ops") == members
+
+
+def test_moved_group_loses_member_of_former_namespace_whose_grant_is_recovered_from_status(payroll):
+    move_payroll(payroll)
+    payroll.settle()
+    assert Directory(payroll).members("payroll") == {"bob"}
+    lose_record(payroll, "bob")
+    payroll.start()
+    resync(payroll)
+    assert Directory(payroll).members("payroll") == set()
+
+
 def test_group_of_other_namespace_gets_no_members_by_reusing_name_of_renamed_group():
     bed = Bed()
     bed.group("devs")
