@@ -7,6 +7,7 @@ import pytest
 import yaml
 
 from controller.commands.writing.repository import Repository
+from tests.support import kustomize
 from tests.support.migration import apply_object
 from tests.support.oneadmin import USER, wait
 
@@ -76,15 +77,33 @@ def test_disable_fails_with_advice_when_owner_attribute_is_malformed(cli_bed):
     assert "empty the field Kubernetes-owner" in cli_bed.must(DISABLE, code=1)
 
 
-def test_disable_creates_the_object_under_the_name_that_kustomize_will_apply(cli_bed):
+@pytest.mark.parametrize(
+    ("base", "overlay", "name"),
+    [
+        ({"namePrefix": "home-"}, {}, "home-walt"),
+        ({"nameSuffix": "-z"}, {}, "walt-z"),
+        (
+            {"namePrefix": "a-", "nameSuffix": "-y"},
+            {"namePrefix": "b-", "nameSuffix": "-z"},
+            "b-a-walt-y-z",
+        ),
+    ],
+    ids=["prefix", "suffix", "both in a base and an overlay"],
+)
+def test_disable_creates_the_object_under_the_name_that_kustomize_will_apply(
+    cli_bed, base, overlay, name
+):
     cli_bed.web_ui.make_user("walt", "family")
-    write({"lldap/kustomization.yaml": {"namePrefix": "home-", "resources": []}})
-    cli_bed.must(DISABLE)
-    body = yaml.safe_load(Path("lldap/people/users/walt.yaml").read_text())
-    body["metadata"]["name"] = f"home-{body['metadata']['name']}"
+    write({"lldap/kustomization.yaml": {**base, "resources": []}})
+    if overlay:
+        write({"prod/kustomization.yaml": {**overlay, "resources": ["../lldap"]}})
+    assert "Add to its resources" in cli_bed.must(DISABLE)
+    write({"lldap/kustomization.yaml": {**base, "resources": ["people/users/walt.yaml"]}})
+    body = kustomize.one(kustomize.build(Path("prod" if overlay else "lldap").resolve()), USER)
+    assert objects_of_walt(cli_bed) == ["{namespace}/{name}".format(**body["metadata"])]
     apply_object(cli_bed.bed, body)
     wait(cli_bed.bed)
-    assert (cli_bed.is_out("walt"), objects_of_walt(cli_bed)) == (True, ["people/home-walt"])
+    assert (cli_bed.is_out("walt"), objects_of_walt(cli_bed)) == (True, [f"people/{name}"])
     assert cli_bed.logs_in("walt", cli_bed.must("enable walt --output lldap"))
 
 
