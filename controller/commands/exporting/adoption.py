@@ -3,8 +3,8 @@
 import argparse
 import io
 import sys
+from collections.abc import Iterable
 from dataclasses import replace
-from functools import partial
 from typing import Final, NamedTuple
 
 from controller.api import LLDAP_USER, PasswordPolicy
@@ -50,14 +50,16 @@ def adopted_user(
 
     Return None if `adopt` would write none, or if the account is in the recycle bin. Unlike
     `adopt`, replace an e-mail address that the API server would reject, because an invalid address
-    must not prevent a lock-out. Can raise ConfigError and LldapError.
+    must not prevent a lock-out. For the same reason, ignore an LldapUser that was not allowed to
+    adopt the account. Can raise ConfigError and LldapError.
     """
     add_adopt(parser := argparse.ArgumentParser())
     given = argparse.Namespace(command="adopt", namespace=namespace)
     arguments, silent = parser.parse_args(["--", username], given), Report(said := io.StringIO())
     existing = folder.existing if folder else Existing()
     place = find_place(arguments, servers, existing)
-    content = _with_valid_addresses(read_lldap(arguments, servers, place, existing, silent), silent)
+    content = read_lldap(arguments, servers, place, existing, silent, ignore_refused=[username])
+    content = _with_valid_addresses(content, silent)
     made = [] if content.restored else manifests(content, place, silent, existing=existing)
     user = next((each for each in made if each.kind == LLDAP_USER.kind), None)
     account = next((each for each in content.as_read if isinstance(each, User)), None)
@@ -131,14 +133,25 @@ def read_lldap(
     place: Place,
     existing: Existing,
     report: Report,
+    *,
+    ignore_refused: Iterable[str] = (),
 ) -> Content:
-    """Read the accounts, groups and attributes that `arguments` select. Can raise LldapError."""
+    """Read the accounts, groups and attributes that `arguments` select. Can raise LldapError.
+
+    For the usernames in `ignore_refused`, an LldapUser that may not adopt the account is ignored.
+    """
     is_adopt = arguments.command == "adopt"
     names = arguments.names if is_adopt else ()
     selection = export.Selection(
         arguments.user, arguments.group, arguments.attribute, arguments.access_only, names
     )
-    live_objects = partial(read_live_objects, servers, report, attributes=not arguments.undeclared)
+
+    def live_objects() -> LiveObjects:
+        found = read_live_objects(servers, report, attributes=not arguments.undeclared)
+        for username in ignore_refused:
+            found.ignore_refused_user(username)
+        return found
+
     content = export.read_content(
         servers.client,
         servers.config.lldap_admin_username,

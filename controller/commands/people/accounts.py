@@ -61,7 +61,7 @@ class Accounts:
         Return None if no account has that address, or if lldap cannot be read.
         """
         with suppress(*UNREADABLE):
-            if self._serves(user):
+            if self.serves(user):
                 return self._servers.client.find_user_by_email(user.spec.get("email", ""))
         return None
 
@@ -74,7 +74,7 @@ class Accounts:
         name, groups = lldap_name_of(user), set(named_groups(user))
         doubts = [f"lldap cannot be read, so only spec.groups of {name} was checked."]
         with suppress(*UNREADABLE):
-            if self._serves(user):
+            if self.serves(user):
                 groups, doubts = set(self._servers.client.user_groups(name).values()), []
         built_in = ", ".join(sorted(groups & BUILT_IN_GROUPS))
         role = "is an admin" if LLDAP_ADMIN in groups else "may be an application"
@@ -85,7 +85,7 @@ class Accounts:
 
         In that case, the operator downloads the photo each time it checks for a password change.
         """
-        account = self.find(lldap_name_of(user)) if self._serves(user) else None
+        account = self.find(lldap_name_of(user)) if self.serves(user) else None
         with suppress(*UNREADABLE):
             if account and self._servers.client.needs_photo_for_state(account):
                 return [f"note: while account {account.id} is disabled, {PHOTO_COST}: {PHOTO_FIX}."]
@@ -107,7 +107,7 @@ class Accounts:
 
         Return False if there are no such admins, or if lldap cannot be read.
         """
-        names = set(map(lldap_name_of, filter(self._serves, users)))
+        names = set(map(lldap_name_of, filter(self.serves, users)))
         return bool(self.admins and self.admins <= names)
 
     def advise_without_object(self, account: User) -> str:
@@ -135,7 +135,8 @@ class Accounts:
         adopt = folder_command("adopt", name, instance=instance)
         return f"Apply its file, or the one that {adopt} writes"
 
-    def _serves(self, user: Resource) -> bool:
+    def serves(self, user: Resource) -> bool:
+        """Return whether lldap can be read, and is the lldap of this LldapUser's instance."""
         is_read = self.admins is not None
         return is_read and self._servers.config.lldap_instance == instance_of(user.raw)
 

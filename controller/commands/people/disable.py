@@ -6,7 +6,7 @@ from typing import Final
 
 from controller.access.admins import WAY_BACK
 from controller.access.lockout import is_locked_out
-from controller.api.commands import account_command, folder_command
+from controller.api.commands import FOLDER, account_command, folder_command
 from controller.api.names import PasswordState
 from controller.api.reasons import Reason
 from controller.commands.appliers.applied import CHANGE_CAUSE, applies_disabled
@@ -25,13 +25,16 @@ from controller.commands.people.users import (
     Users,
     confirm,
     describe_state,
+    has_account,
     reason_of,
     require_account,
+    require_active,
 )
 from controller.commands.refusals import Batch, RefusedError, reporting
 from controller.commands.servers import Servers
 from controller.commands.terminal.output import complain, say
 from controller.commands.terminal.text import printable
+from controller.commands.writing.liveobjects import was_refused_account
 from controller.commands.writing.manifest import Manifest
 from controller.commands.writing.output import Folder, OutputError
 from controller.harness import Resource
@@ -75,7 +78,8 @@ class _Disable:
         """Return the account's LldapUser, or None if it has none and is already locked out.
 
         With --output, an account without an LldapUser gets a new object. That object has no uid,
-        because `lock` has yet to create it in the cluster.
+        because `lock` has yet to create it in the cluster. An account also gets a new object if its
+        LldapUser is in a namespace that may not adopt the account.
         """
         try:
             user = self._users.find(username)
@@ -86,23 +90,57 @@ class _Disable:
             if error.account and self._files.path and (new := self._adopt(username)):
                 return new
             raise
-        require_account(user, "disabled")
+        if self._needs_trusted_namespace(user) and (new := self._adopt(username, user)):
+            complain(
+                printable(
+                    f"LldapUser {user.key} does not manage {username}. Once the account is "
+                    "disabled, delete that object, and its file if it has one."
+                )
+            )
+            return new
+        reason = reason_of(user)
+        if reason == Reason.NOT_ADOPTED or (
+            reason == Reason.PROTECTED_ACCOUNT and has_account(user)
+        ):
+            # Set spec.disabled although the operator cannot act on it yet. `wait` then prints the
+            # advice of the Ready condition, and following that advice locks the account out.
+            require_active(user)
+        else:
+            require_account(user, "disabled")
         return user
 
-    def _adopt(self, username: str) -> Resource | None:
+    def _needs_trusted_namespace(self, user: Resource) -> bool:
+        """Return whether the LldapUser was refused its account outside the trusted namespace.
+
+        The trusted namespace is LLDAP_VIRTUAL_GROUP_NAMESPACE. Return False if lldap cannot be
+        read, because no new LldapUser can be built then.
+        """
+        if not (was_refused_account(user) and self._users.accounts.serves(user)):
+            return False
+        config = self._servers.config
+        is_own_account = lldap_name_of(user) == user_key(config.lldap_admin_username)
+        return user.namespace != config.lldap_virtual_group_namespace and not is_own_account
+
+    def _adopt(self, username: str, refused: Resource | None = None) -> Resource | None:
         """Build a disabled LldapUser for an account that has none, or return None if impossible.
 
+        `refused` is an existing LldapUser that the operator did not allow to adopt the account.
         If the --output folder has no manifest for the account, keep the new manifest for `write`.
         """
         servers, folder = self._servers, None
         # A problem with the --output folder must not prevent the lock-out, so ignore it here.
         # `write` reports the problem after the account has been disabled.
         with suppress(OutputError):
-            folder = self._files.folder_of(servers.config.lldap_instance)
+            if self._files.path:
+                folder = self._files.folder_of(servers.config.lldap_instance)
         try:
-            adopted = adopted_user(servers, username, folder, servers.flags["namespace"])
-            if adopted and not adopted.can_lock_out:
-                adopted = self._adopt_in_trusted_namespace(username, adopted.manifest, folder)
+            adopted = None
+            if refused is None:
+                adopted = adopted_user(servers, username, folder, servers.flags["namespace"])
+                if adopted and not adopted.can_lock_out:
+                    refused = Resource(adopted.manifest.body)
+            if refused is not None:
+                adopted = self._adopt_in_trusted_namespace(username, refused, folder)
         except UNREADABLE as error:
             raise RefusedError(f"{username} was not disabled: {error}") from None
         if adopted is None:
@@ -118,12 +156,13 @@ class _Disable:
         return Resource({**manifest.body, "metadata": {**manifest.body["metadata"], "name": name}})
 
     def _adopt_in_trusted_namespace(
-        self, username: str, refused: Manifest, folder: Folder | None
+        self, username: str, refused: Resource, folder: Folder | None
     ) -> AdoptedUser | None:
         """Build the LldapUser in LLDAP_VIRTUAL_GROUP_NAMESPACE, where it may disable any account.
 
         This is the fallback for an account that is too privileged for the namespace of `refused`.
-        If the caller chose that namespace with -n, raise RefusedError instead.
+        If the caller chose that namespace with -n, or gave no --output, raise RefusedError with the
+        command that disables the account.
         """
         servers = self._servers
         trusted = servers.config.lldap_virtual_group_namespace
@@ -131,15 +170,18 @@ class _Disable:
             f"{username} is in a built-in group or in a group of another namespace, so an "
             f"LldapUser in {refused.namespace} cannot disable the account"
         )
-        if servers.flags["namespace"]:
-            options = ("-n", trusted, "--output", str(self._files.path))
+        if not _is_new(refused):
+            why = f"LldapUser {refused.key} may not adopt {username}, so it cannot disable it"
+        if servers.flags["namespace"] not in {None, trusted} or not self._files.path:
+            output = ("--output", str(self._files.path)) if self._files.path else FOLDER
+            options = ("-n", trusted, *output)
             instance = servers.config.lldap_instance
             command = account_command("disable", username, options=options, instance=instance)
             raise RefusedError(f"{why}. To disable it, run {command}")
-        complain(printable(f"{why}. Its LldapUser goes into {trusted}."))
+        complain(printable(f"{why}. A new LldapUser goes into {trusted}."))
         # Ignore the folder if it already has a manifest for the account. Otherwise, `adopted_user`
         # would reuse that manifest's namespace, from which the account cannot be disabled.
-        has_file = folder and folder.existing.find_object(Resource(refused.body))
+        has_file = folder and folder.existing.find_object(refused)
         return adopted_user(servers, username, None if has_file else folder, trusted)
 
     def ask(self, users: list[Resource]) -> None:

@@ -5,10 +5,11 @@ from collections.abc import Iterable
 from controller.access.generated import is_generated
 from controller.access.grants import Grant
 from controller.access.specs import allows
-from controller.api import LLDAP_GROUP, LLDAP_MEMBERSHIP, Kind
+from controller.api import LLDAP_GROUP, LLDAP_MEMBERSHIP, LLDAP_USER, Kind
+from controller.api.reasons import Reason
 from controller.commands.cluster.connections import listed
 from controller.configuration.settings import Settings
-from controller.harness import Resource
+from controller.harness import Resource, ready_of
 from controller.kubernetes.cache import pair, targets_of
 from controller.kubernetes.resource import instance_of
 from controller.ownership.entries import Entry, kind_of, name_of, virtual_name
@@ -16,6 +17,12 @@ from controller.ownership.ownerattribute import OwnerAttribute, parse_owner
 from controller.ownership.ownerstate import OwnerState, owner_state
 from informers import RestClient
 from lldap import Group, User
+
+
+def was_refused_account(user: Resource) -> bool:
+    """Return whether the operator did not allow the LldapUser to adopt the account it names."""
+    refusals = {Reason.NOT_ADOPTED, Reason.PROTECTED_ACCOUNT}
+    return ready_of(user.recorded).get("reason") in refusals and not user.recorded.get("uuid")
 
 
 class LiveObjects:
@@ -58,6 +65,12 @@ class LiveObjects:
         scopes = [None] if settings.namespaces is None else sorted(settings.namespaces)
         objects = (each for scope in scopes for each in listed(rest, scope))
         return cls(settings, objects, attributes=attributes)
+
+    def ignore_refused_user(self, username: str) -> None:
+        """Treat the account as having no LldapUser if its LldapUser may not adopt it."""
+        user = self.find_by_lldap_name(LLDAP_USER, username)
+        if user is not None and was_refused_account(user):
+            del self._by_lldap_name[LLDAP_USER.kind, username]
 
     def state(self, entry: Entry) -> OwnerState:
         """Classify the ownership of an lldap account or group, such as owned, abandoned or free."""

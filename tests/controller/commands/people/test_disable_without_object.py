@@ -1,15 +1,17 @@
 """Tests for running `disable` on an lldap account that has no LldapUser yet."""
 
+import re
 import shlex
 from pathlib import Path
 
 import pytest
 import yaml
 
+from controller.api import API_VERSION
 from controller.commands.writing.repository import Repository
 from tests.support import kustomize
 from tests.support.migration import apply_object
-from tests.support.oneadmin import USER, wait
+from tests.support.oneadmin import USER, restart, wait
 
 DISABLE = "disable walt --yes --output lldap"
 
@@ -51,6 +53,95 @@ def test_disable_advises_working_command_if_given_namespace_may_not_adopt_accoun
     assert (cli_bed.logs_in("walt"), objects_of_walt(cli_bed)) == (True, [])
     cli_bed.must(shlex.join([*shlex.split(advised)[2:], "--yes"]))
     assert (cli_bed.logs_in("walt"), objects_of_walt(cli_bed)) == (False, ["people/walt"])
+
+
+def follow_advice(cli_bed, said):
+    """Run the one `kubectl lldap` command in `said`, confirm it, and return what it printed."""
+    (advised,) = re.findall("`kubectl lldap ([^`]+)`", said)
+    ran = cli_bed.run(f"{advised} --yes" if advised.startswith("disable") else advised)
+    wait(cli_bed.bed)
+    return ran.said
+
+
+def refuse_admin_in_auth(cli_bed, *, has_file=True, is_invited=False):
+    """Give the admin walt a disabled LldapUser in `auth`, a namespace that may not adopt him."""
+    cli_bed.web_ui.make_user("walt", "lldap_admin")
+    spec = {"username": "walt", "email": "walt@by-hand.example", "passwordPolicy": "Ignore"}
+    spec |= {"disabled": True, "deletionPolicy": "Retain"}
+    cli_bed.bed.apply(USER, "walt", spec, "auth")
+    write({"accounts/kustomization.yaml": {"namespace": "auth", "resources": []}})
+    if has_file:
+        metadata = {"name": "walt", "namespace": "auth"}
+        body = {"apiVersion": API_VERSION, "kind": USER, "metadata": metadata, "spec": spec}
+        write({"accounts/auth/users/walt.yaml": body})
+    if is_invited:
+        cli_bed.must("export --invite --user walt --for auth/walt")
+    wait(cli_bed.bed)
+    reason = "ProtectedAccount" if is_invited else "NotAdopted"
+    assert cli_bed.bed.ready(USER, "walt", "auth") == ("False", reason)
+
+
+def assert_stays_locked_out_without_object_in_auth(cli_bed):
+    assert not cli_bed.logs_in("walt")
+    cli_bed.bed.delete(USER, "walt", "auth")
+    wait(cli_bed.bed, 400)
+    assert (cli_bed.is_out("walt"), objects_of_walt(cli_bed)) == (True, ["people/walt"])
+    assert "walt" not in cli_bed.web_ui.members("lldap_admin")
+
+
+@pytest.mark.parametrize("has_file", [True, False], ids=["with file", "without file"])
+def test_disable_locks_out_admin_whose_lldapuser_says_not_adopted(cli_bed, has_file):
+    refuse_admin_in_auth(cli_bed, has_file=has_file)
+    said = cli_bed.must("disable walt --yes --output accounts", code=1)
+    assert "LldapUser auth/walt does not manage walt" in said
+    assert "in a folder that is applied to people" in said
+    assert_stays_locked_out_without_object_in_auth(cli_bed)
+
+
+@pytest.mark.parametrize("flags", ["", "-n auth --output accounts"])
+@pytest.mark.parametrize("has_file", [True, False], ids=["with file", "without file"])
+def test_disable_advises_working_command_if_lldapuser_says_not_adopted(cli_bed, has_file, flags):
+    refuse_admin_in_auth(cli_bed, has_file=has_file)
+    said = cli_bed.must(f"disable walt --yes {flags}", code=1)
+    assert (cli_bed.logs_in("walt"), objects_of_walt(cli_bed)) == (True, ["auth/walt"])
+    follow_advice(cli_bed, said)
+    assert_stays_locked_out_without_object_in_auth(cli_bed)
+
+
+def test_disable_advises_working_command_if_invited_lldapuser_says_protected_account(cli_bed):
+    refuse_admin_in_auth(cli_bed, is_invited=True)
+    follow_advice(cli_bed, cli_bed.must("disable walt --yes --output accounts", code=1))
+    assert_stays_locked_out_without_object_in_auth(cli_bed)
+
+
+def test_disable_advises_working_step_if_owning_lldapuser_says_protected_account(cli_bed):
+    bed = cli_bed.bed
+    bed.secret("walt", "the first password", "auth")
+    reference = {"name": "walt", "key": "password"}
+    bed.user("walt", "auth", passwordPolicy="Manage", passwordSecretRef=reference)
+    wait(bed)
+    cli_bed.web_ui.add("walt", "lldap_admin")
+    wait(bed)
+    bed.secret("walt", "the second password", "auth")
+    wait(bed, 700)
+    assert bed.ready(USER, "walt", "auth") == ("False", "ProtectedAccount")
+    assert "Remove it from the group in lldap" in cli_bed.must("disable walt --yes", code=1)
+    cli_bed.web_ui.remove("walt", "lldap_admin")
+    wait(bed)
+    assert bed.ready(USER, "walt", "auth")[1] == "Disabled"
+    assert bed.login("walt", "the first password") != 200
+
+
+def test_disable_advises_working_invitation_if_no_namespace_may_adopt(cli_bed):
+    restart(cli_bed.bed, LLDAP_ADOPTION="Never")
+    cli_bed.web_ui.make_user("walt", "lldap_admin")
+    cli_bed.bed.user("walt")
+    wait(cli_bed.bed)
+    assert cli_bed.bed.ready(USER, "walt") == ("False", "NotAdopted")
+    said = cli_bed.must("disable walt --yes", code=1)
+    assert cli_bed.logs_in("walt")
+    follow_advice(cli_bed, said[said.index("says NotAdopted") :])
+    assert cli_bed.is_out("walt")
 
 
 @pytest.mark.parametrize(
