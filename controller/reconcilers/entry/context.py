@@ -79,7 +79,7 @@ class EntryContext(Generic[S]):
         Raises ReasonedError if `entry` is None, which means that it was deleted in the meantime.
         """
         if entry is None:
-            message = f"{self.label} was deleted in lldap during an update. The operator will retry"
+            message = f"{self.label} was deleted in lldap during an update. Wait for the next retry"
             raise fail(Reason.DEPENDENCY_NOT_READY, message)
         self.live = entry
 
