@@ -175,7 +175,11 @@ _KINDS = {
     (429, ""): StatusKind.TOO_MANY_REQUESTS,
     (504, "ResourceVersionTooLarge"): StatusKind.RESOURCE_VERSION_TOO_LARGE,
 }
-"""The StatusKind for each HTTP code and Status reason. The reason "" matches any other reason."""
+"""The StatusKind for each HTTP code and reason.
+
+The reasons of the Status's causes are tried first, and then the Status's own reason. The reason ""
+matches any other reason.
+"""
 
 
 _OF_PROXIES = frozenset({*range(300, 400), 401, 403, 407, 413, 502, 503, 504})

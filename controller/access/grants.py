@@ -58,7 +58,10 @@ class Grant:
     It is true for every includeGroups grant. Deleting an LldapMembership with Retain clears it.
     """
     shared: bool = False
-    """Whether the LldapGroup was in a namespace other than `namespace` when this was recorded."""
+    """Whether the grant crossed namespaces when it was recorded.
+
+    That is the case if the LldapGroup was not in the namespace that asked for the membership.
+    """
     namespace: str = ""
     """The namespace of the object that asked for the membership."""
     by: str = ""

@@ -123,6 +123,9 @@ def _find_path(
 
 
 def _keeps_member(group: GroupFacts) -> bool:
-    """Return whether the account stays in the group even if its inclusion only keeps members."""
+    """Return whether the account is in the group, and exactMembers will not remove it.
+
+    A group with exactMembers counts here only if the account has an includeGroups grant for it.
+    """
     is_strict = group.owner is not None and is_exact(group.owner)
     return group.is_member and not (is_strict and group.grant_of(Source.INCLUDE) is None)

@@ -120,8 +120,9 @@ def has_lost_access(entry: Entry, state: RecycleState) -> bool:
 def _has_lost_password(entry: Entry, state: RecycleState, now: datetime.datetime) -> bool:
     """Return whether an unconfirmed deletion destroyed the account's password within the last day.
 
-    An account that was already disabled or expired does not count, because it would have lost its
-    password without the deletion too.
+    An account does not count if it had expired, or if its password record names an LldapUser that
+    disabled it, because it would have lost its password without the deletion too. The record gets
+    that name only if LLDAP_RECREATE_DELETED_ACCOUNTS is false.
     """
     if not isinstance(entry, User) or not state.is_locked_out or state.is_confirmed:
         return False
