@@ -77,7 +77,10 @@ class Grant:
     is `ENDED` if the grant of an LldapMembership or of spec.groups is marked as ended.
     """
     name: str = ""
-    """The group's name as the spec wrote it. This name keeps working after the group is renamed."""
+    """The group name that the spec wrote. This name keeps working after that group is renamed.
+
+    In an includeGroups grant, it names the included group, not the group with `group_id`.
+    """
     author: Author | None = None
     """The operator that recorded the grant.
 

@@ -76,7 +76,7 @@ class Evaluation(NamedTuple):
     source: Resource | None = None
     """The Kubernetes object that causes this state, or None if there is no such object."""
     grant: Grant | None = None
-    """The grant to store in the account's record of grants, or None to store nothing."""
+    """The grant for the account's record of grants, or None. An ended grant is usually erased."""
     namespace: str = ""
     """The namespace that the LldapGroup must allow. If it is empty, no namespace is checked."""
     gives_way: bool = False
@@ -106,11 +106,14 @@ class Decision:
     source: Resource | None = None
     """The Kubernetes object that causes the verdict, or None if there is no such object."""
     grants: tuple[Grant, ...] = ()
-    """The grants that the account's record of grants should have for this group."""
+    """The grants that the account's record of grants should have for this group.
+
+    If the verdict is LEAVE, these are ended grants, which the removal of the member erases.
+    """
     evaluations: tuple[Evaluation, ...] = ()
     """The states of the individual grants from which the verdict follows."""
     through: Group | None = None
-    """The included group through which the account is a member, or None."""
+    """The included group through which the account is a member or would join, or None."""
     leaves_soon: bool = False
     """Whether the LldapGroup should announce now that this member is removed in a minute."""
 
