@@ -39,8 +39,9 @@ class Result:
 
     With `rate_limited`, the object is requeued with the work queue's exponential back-off.
     Otherwise its back-off is reset, and it is requeued after `requeue_after` seconds. If that is
-    None, no further reconcile is scheduled. The work queue ignores `terminal` and `error`, which
-    describe a failure for logs, metrics and the circuit breaker.
+    None, no further reconcile is scheduled. `terminal` and `error` describe a failure for logs,
+    metrics and the circuit breaker. The lldap operator's work queues also use `error` to lower the
+    priority of an object that keeps failing.
     """
 
     requeue_after: float | None = None

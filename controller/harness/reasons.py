@@ -29,7 +29,8 @@ ORDINARY_WAIT_SECONDS = PATIENCE[Reason.DEPENDENCY_NOT_READY]
 class Entry:
     """The documentation and retry rule of one condition reason.
 
-    `ready` is the status that the Ready condition has when it shows this reason.
+    `ready` is the usual status of the Ready condition with this reason. A paused object keeps its
+    earlier status instead.
     """
 
     reason: Reason

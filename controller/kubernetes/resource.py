@@ -55,7 +55,7 @@ def reserves_name(resource: Resource, *, is_named: bool = False) -> bool:
 
 
 def can_inherit(resource: Resource) -> bool:
-    """Return whether the object can take over a deleted object's lldap account or group now."""
+    """Return whether the object can take over a deleted object's account, group or attribute."""
     return not resource.deleting and not is_suspended(resource)
 
 

@@ -25,7 +25,7 @@ from controller.ownership.ownerattribute import Origin, OwnerAttribute, parse_ow
 from lldap import User
 
 WITHOUT_PASSWORD: Final = frozenset({Stage.NONE, Stage.DUE, Stage.LOST})
-"""The stages of the password record in which the account has no usable password."""
+"""The stages of the password record in which an enabled account has no usable password."""
 DESCRIBING_ONE_DATE: Final = WITHOUT_PASSWORD | {Stage.RESET, Stage.FIRST}
 """The stages of the password record that hold only until lldap reports another password date."""
 
