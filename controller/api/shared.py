@@ -273,7 +273,7 @@ GROUP_READ_ONLY: Final = ("creation_date", "group_id", "modified_date", "uuid")
 GROUP_FIELDS: Final = ("display_name",)
 GROUP_BUILT_IN: Final = frozenset({*GROUP_READ_ONLY, *GROUP_FIELDS})
 
-# The names that lldap allows for a custom attribute. The pattern has no underscore, so it also
+# The type of a custom attribute's name. Like lldap, the pattern allows no underscore, so it also
 # excludes all built-in attributes except avatar, mail and uuid.
 NAME: Final = String(min_length=1, max_length=64, pattern="^[a-zA-Z0-9-]+$")
 

@@ -25,7 +25,8 @@ from informers.objects import key_of
 from lldap import Client, Mirror
 from lldap.names import group_key
 
-# These fields are dropped to save memory. They can be large, and do not affect group memberships.
+# These fields can be large, and are dropped to save memory. The membership logic reads only the
+# conditions, and only to infer a grant that is missing from the record of grants.
 _UNUSED = {"spec": ("attributes", "secretTemplate"), "status": ("conditions", "managed")}
 
 
@@ -42,8 +43,8 @@ def read_snapshot(sources: Sources) -> CacheView:
     for kind in (LLDAP_USER, LLDAP_GROUP, LLDAP_MEMBERSHIP):
         for obj in _objects(sources, kind):
             # Most objects are LldapMemberships generated for spec.groups. Record only that they
-            # exist, which is all that the membership logic needs. This saves memory, because the
-            # command may run within the memory limit of the operator's Pod.
+            # exist, because the command may run within the memory limit of the operator's Pod.
+            # Unlike the operator, the command therefore cannot infer a missing grant from them.
             each = Resource(obj)
             if kind is LLDAP_MEMBERSHIP and (user := _generated_for(cache, each)):
                 admissions[pair(user_id_of(each), group_name_of(each))] = user

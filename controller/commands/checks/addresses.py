@@ -22,8 +22,9 @@ def find_former_holders(
 ) -> dict[str, set[str]]:
     """Map the e-mail addresses of disabled or deleted people to their usernames.
 
-    This covers the former addresses of accounts that are locked out or in the recycle bin, and
-    `spec.email` of LldapUsers that are disabled or expired.
+    This covers `spec.email` of LldapUsers that are disabled or expired, and the former addresses of
+    accounts in the recycle bin. It also covers a locked-out account that stayed in lldap when its
+    LldapUser was deleted.
     """
     found = defaultdict(set)
     for account in accounts:

@@ -51,7 +51,7 @@ def why_filled_in_later(secret: FileObject, key: str) -> str | None:
 def password_source(user: Resource) -> tuple[str, str] | None:
     """Return the `namespace/name` and the key of the Secret that holds the LldapUser's password.
 
-    Return None if the LldapUser names no Secret, or if its password policy does not read one.
+    Return None if the LldapUser names no Secret, or if its policy is not Manage or InitialOnly.
     """
     reference, policy = mapping_in(user.spec, "passwordSecretRef"), user.spec.get("passwordPolicy")
     if not reference.get("name") or policy not in _READ_POLICIES:
