@@ -67,7 +67,7 @@ def base_config(
 ) -> HarnessConfig[C]:
     """Return a harness configuration with this operator's reasons, retry rules and conditions.
 
-    `failures` returns how many reconciles of an object have failed in a row.
+    `failures` returns how many times in a row an object has been retried with back-off.
     """
     return HarnessConfig(
         kube=kube,

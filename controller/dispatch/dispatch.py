@@ -31,7 +31,10 @@ class Dispatcher(Generic[C]):
 
     harness: Harness[C]
     get: Callable[[Kind, str, str], Resource | None]
-    """Returns the object with this kind, namespace and name from the informer cache, or None."""
+    """Returns the object with this kind, namespace and name from the informer cache, or None.
+
+    An object of another operator instance is only a stub, without a spec or a status.
+    """
     handler_of: Callable[[Resource], Handler[C]]
     gate: Gate
     on_missing_group: Callable[[str], None]

@@ -31,7 +31,7 @@ class LabelledInstances:
     owns_entry: Callable[[Resource], bool]
     """Returns whether the object owns an account or group in this instance's lldap."""
     is_contested: Callable[[Resource], bool]
-    """Returns whether an operator with this instance name but another lldap wrote the status."""
+    """Returns whether an operator with another lldap overwrote a status that this process wrote."""
     forget: Callable[[str], None]
     """Drops the in-memory state of an object that belongs to another instance, given its uid."""
     release_command: Callable[[str, Resource], str]

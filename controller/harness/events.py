@@ -256,7 +256,7 @@ class EventRecorder:
     def _event(self, resource: Resource, kind: EventType, reason: str, note: str) -> Object:
         now = self._clock.now()
         # The name is chosen by the client, so that a retried request cannot create a duplicate. It
-        # contains the time, because `kubectl describe` sorts events by name.
+        # contains the time, because the API server lists events in the order of their names.
         name = f"{resource.uid}.{int(now.timestamp() * 1e6):x}.{self._rng.getrandbits(32):08x}"
         return {
             "apiVersion": "events.k8s.io/v1",

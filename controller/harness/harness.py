@@ -71,7 +71,8 @@ def _for_config(handler: Handler[C]) -> Handler[C]:
     inherited policy Retain would stop such a handler's `delete` from being called.
     """
     optional = ["plan", "deletion_policy", "owns", "cleanup", "retain", "migrate"]
-    # A handler's `cleanup` calls `let_go` itself, so the harness must not call it a second time.
+    # If a handler written for version 0.1.0 has `cleanup`, that method is expected to call
+    # `let_go`. The harness must not call `let_go` a second time.
     if not hasattr(handler, "cleanup"):
         optional.append("let_go")
     inherited = {
