@@ -154,9 +154,9 @@ def check_deletion_policies(site: Inventory, findings: Findings) -> None:
             harm = "destroy the passwords or memberships of"
             harm = harm if settings.recycle_bin_seconds else "delete for good"
             found += f", so a mistaken prune would {harm} {list_names(doomed)}"
-        # By default, `adopt` writes `deletionPolicy: Delete` only while the guard against mass
-        # deletion is on. An adopted entry with that policy suggests that the guard was switched off
-        # later, perhaps by accident during an upgrade.
+        # `adopt` writes `deletionPolicy: Delete` only while the guard against mass deletion is on.
+        # An adopted entry with that policy suggests that the guard was switched off later, perhaps
+        # by accident during an upgrade.
         if risks_adopted:
             fix = f"{_GUARDS}. If an upgrade has dropped the setup for one admin, "
             findings.attention("setup", found, fix + how_to_get_guards(site.operator))

@@ -212,8 +212,10 @@ class ExportFilter:
     ) -> Iterator[tuple[str, str]]:
         """Yield the (username, group name) pairs to leave out of the manifests.
 
-        A membership is left out if an LldapMembership already declares it, or if the existing
-        LldapGroup is not known to allow the namespace of the new objects.
+        With `undeclared` or `access_only`, a membership is left out if an LldapMembership already
+        declares it. A plain export normally writes that membership again. With `undeclared`, a
+        membership is also left out if the existing LldapGroup is not known to allow the namespace
+        of the new objects.
         """
         users, namespace = {user.id: user for user in directory.users}, self._place.namespace
         copies = not (self._undeclared or access_only)
