@@ -56,9 +56,15 @@ from informers import RestClient
 from lldap import Session
 
 SPARE_CONNECTIONS = 8
-"""Pooled connections beyond one per worker, for informers, leader election, events and probes."""
+"""How many connections the pools for the API server and for lldap hold beyond one per worker.
+
+They are for background work, such as informers, leader election, events and polling lldap.
+"""
 ARGON2_PERMITS = 2
-"""How many Argon2 password hashes may be computed at once. Each takes 50 MiB and a CPU core."""
+"""How many Argon2 password hashes may be computed at once. Each takes 50 MiB and a CPU core.
+
+This applies only to `ClientV07`. The hashes of `ClientV40` are smaller and cannot overlap.
+"""
 
 _LOG = logging.getLogger("controller.commands.run")
 

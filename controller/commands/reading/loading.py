@@ -62,7 +62,10 @@ class Loaded:
     If there are any, `validate` reports a reference to an undefined name as not checked.
     """
     skipped: dict[str, str] = field(default_factory=dict)
-    """The files that seem to contain lldap objects but were skipped, each with the reason."""
+    """The files that seem to contain lldap objects that were not loaded, each with the reason.
+
+    Other documents of such a file may have been loaded.
+    """
     unapplied: dict[str, Unapplied] = field(default_factory=dict)
     """The files that were read but that Flux or Kustomize may never apply, each with the reason.
 
