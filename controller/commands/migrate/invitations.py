@@ -32,7 +32,7 @@ def invitations_for(
 ) -> Wanted:
     """Pair each lldap account or group that has a manifest with the invitation for that manifest.
 
-    `objects` has each manifest together with the metadata.name under which it will be applied.
+    `objects` has each manifest together with the metadata.name that its invitation should name.
     """
     by_name = {(kind_of(each).kind, name_of(each)): each for each in entries}
     return [

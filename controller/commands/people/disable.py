@@ -158,7 +158,7 @@ class _Disable:
     def _adopt_in_trusted_namespace(
         self, username: str, refused: Resource, folder: Folder | None
     ) -> AdoptedUser | None:
-        """Build the LldapUser in LLDAP_VIRTUAL_GROUP_NAMESPACE, where it may disable any account.
+        """Build the LldapUser in LLDAP_VIRTUAL_GROUP_NAMESPACE, which may manage privileged users.
 
         This is the fallback for an account that is too privileged for the namespace of `refused`.
         If the caller chose that namespace with -n, or gave no --output, raise RefusedError with the

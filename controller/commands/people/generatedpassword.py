@@ -68,7 +68,7 @@ def require_unexpired(user: Resource, now: datetime.datetime) -> None:
 
 
 def has_own_password(user: Resource) -> bool:
-    """Return whether the account was adopted, and its password did not come from the operator."""
+    """Return whether the account was adopted, and the state of its password is unknown."""
     is_unknown = PasswordStatus(user.recorded).state == PasswordState.UNKNOWN
     return is_unknown and user.recorded.get("origin") == Origin.ADOPTED
 

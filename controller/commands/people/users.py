@@ -35,7 +35,8 @@ from lldap.names import user_key
 
 POLL_SECONDS: Final = 0.5
 # Flux removes fields that were set with kubectl and are not in Git, but keeps the fields of this
-# field manager. Argo CD keeps them too. So a sync does not undo the patches of these commands.
+# field manager. Argo CD keeps them too. So a sync does not undo a patch of these commands, unless
+# the manifest sets the same field.
 FIELD_MANAGER: Final = "flux-client-side-apply"
 
 WORKING: Final = frozenset({"", Reason.PENDING, Reason.PROGRESSING, Reason.DRIFTED})
@@ -237,7 +238,10 @@ def is_passing(user: Resource) -> bool:
 
 
 def has_account(user: Resource) -> bool:
-    """Return whether the LldapUser's status shows that it owns an account in lldap."""
+    """Return whether the LldapUser's status names an account as its own.
+
+    The result stays True after that account has been deleted in lldap.
+    """
     return bool(user.recorded.get("uuid")) and reason_of(user) != Reason.CONFLICT
 
 

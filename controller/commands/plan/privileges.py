@@ -1,7 +1,8 @@
 """Finds the privileged changes in a plan, which the output flags with `!` for a careful review.
 
-Privileges in lldap come from the groups whose name begins with `lldap_`. A change is privileged if
-it grants or prolongs such a membership, or may let another person log in to a member's account.
+Every group whose name begins with `lldap_` counts as privileged, even if it is not built in. A
+change is privileged if it grants or prolongs a membership in such a group, or may let another
+person log in to a member's account.
 """
 
 import datetime
