@@ -42,6 +42,8 @@ class Variable:
 
     If False, the operator only logs a warning. Use False for a variable that is added after a
     release, because a similar name may already be set in existing installations.
+
+    Only names that begin with `LLDAP_` are checked, so a typo such as WATCH_NAMESPACE is ignored.
     """
     selects: bool = False
     """Whether the variable selects the objects that a command works on.

@@ -212,9 +212,9 @@ class Existing:
     def match(self, source: Directory) -> None:
         """Compare the folder's manifests with the entries of lldap or of a bootstrap folder.
 
-        A manifest whose entry is missing from `source` is added to `stale`. A manifest with a
-        variable in its name, such as `username: ${ADMIN}`, is instead indexed under the name of the
-        entry that it matches, provided that exactly one entry matches.
+        A manifest is added to `stale` if its entry is missing from `source` or is in the recycle
+        bin. A manifest with a variable in its name, such as `username: ${ADMIN}`, is instead
+        indexed under the name of the entry that it matches, if exactly one entry matches.
         """
         if not self._objects:
             return

@@ -48,8 +48,9 @@ def note_stale_files(
 ) -> None:
     """Report the existing manifests that may be obsolete.
 
-    These are manifests whose entry is missing from lldap or from the bootstrap folder, and
-    LldapMemberships that now duplicate a name in the LldapUser's spec.groups.
+    These are manifests whose entry is in the recycle bin, or is missing from lldap or from the
+    bootstrap folder. LldapMemberships that now duplicate a name in the LldapUser's spec.groups are
+    reported too.
     """
     if content.whole is None:
         if stale := _paths(

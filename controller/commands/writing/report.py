@@ -21,7 +21,7 @@ class Report:
         self._notes: set[str] = set()
 
     def left_out(self, what: str, why: str) -> None:
-        """Report and count an item that the command had to omit. `why` includes the remedy."""
+        """Report and count an item that the command had to omit. `why` gives the cause."""
         self.left_out_count += 1
         self.say(f"{LEFT_OUT}: {what}: {why}")
 
