@@ -35,14 +35,14 @@ _T = TypeVar("_T")
 
 
 class ApiClientTransport:
-    """An HTTP transport that is configured from an ApiClient of the `kubernetes` package.
+    """An HTTP transport that is configured from a Server or a `kubernetes` package's ApiClient.
 
-    It uses that client's address, certificates, proxy, credentials and headers. SOCKS proxies are
+    It uses that object's address, certificates, proxy, credentials and headers. SOCKS proxies are
     not supported. The transport is thread-safe, and `close` also aborts requests in progress.
 
-    The token is read again for each request. If the server responds with 401 and a `renew` callback
-    was given, the callback reloads all credentials, and the request is repeated once over a new
-    connection.
+    Each request gets its token from `Server.authorization`. The optional `renew` callback reloads
+    all credentials when they have expired, or when the server responds with 401. After a 401, the
+    request is then repeated once over a new connection.
     """
 
     def __init__(
@@ -222,7 +222,10 @@ class HTTPStream:
         raise AnswerTooLarge(f"{self._call.name}: the response is longer than {max_bytes} bytes")
 
     def close(self) -> None:
-        """Close the connection, which also interrupts a `read` in another thread."""
+        """Close the response, which also interrupts a `read` in another thread.
+
+        If the whole body has been read, the connection stays in the pool for later requests.
+        """
         self._closed = True
         # Abort first, so that a `read` that is blocked in another thread releases the lock.
         self._call.abort()

@@ -46,7 +46,7 @@ class _CallFailure(ApiFailure):
 
 
 class ConnectionFailed(_CallFailure):
-    """The connection could not be opened, or it broke."""
+    """The connection could not be opened or broke, or the credentials could not be loaded."""
 
 
 class DeadlineExceeded(_CallFailure):

@@ -45,7 +45,10 @@ IDLE_SECONDS = 20.0
 LONGEST_TIMER_SECONDS = 3600.0
 """The limit for a timer, after which its deadline is recomputed in case the wall clock jumped."""
 QUICK_RETRIES = 5
-"""The number of consecutive failures for which a key is retried at its original priority."""
+"""The number of consecutive retries with back-off for which a failing key keeps its priority.
+
+A failure that is retried after a fixed delay lowers the priority at once.
+"""
 
 Reconcile = Callable[[str], Result]
 
@@ -108,7 +111,7 @@ class Queues:
         self._clock_steps = ClockSteps(clock)
         self._turn = 0
         self._stopping = False
-        # Both dicts map a key to the time before which its reconcile must not change lldap.
+        # Both dicts map a key to the time before which its reconcile should not correct drift.
         # `_not_before` is for queued keys, where None means no restriction. `_deferred` is for
         # keys that a worker has taken.
         self._not_before: dict[tuple[str, str], float | None] = {}
@@ -130,9 +133,10 @@ class Queues:
         self._queues[kind].add(key, priority, overtake=overtake)
 
     def defer(self, kind: str, key: str, seconds: float, priority: int) -> None:
-        """Enqueue a key whose reconcile may report drift, but not correct it, for `seconds`.
+        """Enqueue a key, and ask its reconcile to only report drift for the next `seconds`.
 
-        The restriction is dropped if `add` also enqueues the key before a worker takes it.
+        The request is dropped if `add` also enqueues the key before a worker takes it. The
+        reconcile can also ignore it (see `report_back_off`).
         """
         until = self._clock.monotonic() + seconds
         with self._condition:
@@ -141,7 +145,7 @@ class Queues:
         self._queues[kind].add(key, priority)
 
     def deferred_seconds(self, resource: Resource) -> float:
-        """Return for how many more seconds `defer` keeps this reconcile from changing lldap."""
+        """Return for how many more seconds `defer` asks this reconcile not to correct drift."""
         until = self._deferred.get((resource.kind, resource.key)) if self._deferred else None
         return 0.0 if until is None else max(0.0, until - self._clock.monotonic())
 
