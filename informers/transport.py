@@ -85,6 +85,6 @@ class Transport(Protocol):
     ) -> RawStream:
         """Send a GET request, and return the response as a stream.
 
-        The headers must arrive within `timeout` seconds. Each read of the body may then take
-        `read_timeout` seconds.
+        The headers must arrive within `timeout` seconds. If the status is 200, each read of the
+        body may then take `read_timeout` seconds. Otherwise, `timeout` also covers the body.
         """

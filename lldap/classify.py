@@ -31,9 +31,9 @@ MAX_TEXT = 400
 class Asked:
     """Describes a request to lldap, so that its errors can be classified.
 
-    `operation` is the GraphQL field or the URL path. The other fields name the user, group or
-    attribute that the request is about, if any. If lldap reports that an entry does not exist,
-    the entry's name or id is compared with these fields.
+    `operation` is the GraphQL field, the URL path, or "directory" for a bulk read. The other fields
+    name the user, group or attribute that the request is about, if any. If lldap reports that an
+    entry does not exist, the entry's name or id is compared with these fields.
     """
 
     operation: str
@@ -100,7 +100,7 @@ def interception_error(answer: Answer) -> errors.LldapError:
 
 
 def is_password_refused(answer: Answer) -> bool:
-    """Return whether lldap itself, and not a proxy in front of it, has refused a login."""
+    """Return whether lldap itself, and not a proxy, has refused a login or a refresh token."""
     return answer.status == 401 and bool(re.match(_AUTHENTICATION, answer.body))
 
 
@@ -132,7 +132,7 @@ def _finality(error: errors.LldapError) -> int:
     """Rank one of several errors in a response. The error with the lowest rank is raised.
 
     Unsupported ranks first, because it shows that lldap did not run the query at all. Rejected
-    ranks last, because callers treat it as final and another error may still allow a retry.
+    ranks last, because it means that a retry cannot succeed, which another error may contradict.
     """
     if isinstance(error, errors.Unsupported):
         return 0

@@ -57,8 +57,9 @@ class ConnectionFailed(Unavailable):
 
 
 class OutcomeUnknown(Unavailable):
-    """The request was sent, but no complete and valid response arrived.
+    """The request was sent, but its outcome is unknown.
 
+    Either no complete and valid response arrived, or lldap lost the connection to its database.
     If the request was a write, lldap may have carried it out. Read the entry before writing again.
     """
 
@@ -102,7 +103,7 @@ class SessionsRemain(Unclassified):
 
 
 class LoginRefused(LldapError):
-    """lldap refused the operator's own user name and password."""
+    """lldap refused the operator's user name and password, or no longer has that account."""
 
     def __init__(self, message: str, *, server_text: str = "", username: str = "") -> None:
         super().__init__(message, server_text=server_text)
