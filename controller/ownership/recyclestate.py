@@ -106,7 +106,10 @@ class RecycleState:
     """spec.expiresAt of the deleted object, or None. It applies even while the deletion is held."""
     held: Held | None = None
     is_confirmed: bool = False
-    """Whether the guard against mass deletion had held this deletion, and it was then confirmed."""
+    """Whether the guard against mass deletion had held this deletion, and it was then confirmed.
+
+    An admin need not have agreed. The operator also confirms it when spec.expiresAt passes.
+    """
     successor: str = ""
     """The `namespace/name` in the deleted object's successor annotation, or empty without one."""
     secret: str = ""
@@ -337,7 +340,8 @@ def _name_key(name: str) -> str:
 def _parse(attributes: Attributes) -> RecycleState | None:
     """Parse `kubernetes-recycle-bin`. Return None if the attribute is missing or malformed.
 
-    An entry with a malformed attribute is not treated as in the recycle bin, so it is not deleted.
+    An entry with a malformed attribute is not deleted, unless this process has seen a valid state
+    for it before. `RecycleBin.state_of` then falls back to that state.
     """
     if RECYCLE_BIN_ATTRIBUTE not in attributes:
         return None

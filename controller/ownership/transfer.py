@@ -22,7 +22,7 @@ from controller.ownership.ownerattribute import Invitation
 from controller.ownership.ownership import Ownership
 from controller.ownership.ranking import rank_candidates
 
-# How often a waiting deletion checks whether its successor is still paused or in dry-run.
+# How often a deletion checks whether the object that it waits for is still paused or in dry-run.
 SUSPENDED_SECONDS = 30.0
 
 

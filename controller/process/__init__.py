@@ -10,5 +10,6 @@ keeps renewing it. Before each write, that replica calls `check_lease`, which ra
 the Lease could expire before the write ends. Meanwhile `httpserver.py` serves the probes and
 metrics of each replica from other loops.
 
-Read `loop.py` first. `controller.runtime` assembles these parts into a running process.
+Read `loop.py` first. `controller.commands.run` assembles these parts into the lldap operator's
+process, and `controller.runtime` does the same for other operators.
 """

@@ -258,8 +258,8 @@ class LeaderElector:
     ) -> None:
         """Create an elector that is not yet the leader.
 
-        `is_first` returns True if no other replica can ever have been the leader. If the Lease does
-        not exist either, the new leader may then write without waiting.
+        `is_first` returns True if there is no sign of an earlier leader, such as an object with a
+        status. If the Lease does not exist either, the new leader may then write without waiting.
         """
         self.identity = identity
         self.term: Term | None = None

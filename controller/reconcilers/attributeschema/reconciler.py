@@ -104,7 +104,10 @@ class AttributeSchemaReconciler:
         return spec
 
     def _competitors(self, resource: Resource, spec: AttributeSchemaSpec) -> list[Resource]:
-        """List the other objects with the same target and attribute name, regardless of type."""
+        """List the other objects with the same target and attribute name, regardless of type.
+
+        Objects in dry-run are left out.
+        """
         schemas = self.cache.schemas(spec.target, spec.attribute_name)
         return [r for r in schemas if r.uid != resource.uid]
 
