@@ -102,9 +102,9 @@ class Dependencies:
 class Operator:
     """Builds and holds the operator's components, without starting any thread.
 
-    The work is done by the `step` methods of the informers, of `gate` (the circuit breaker for
-    lldap) and of `pool` (the workers). `Manager` calls these methods from threads. Tests call them
-    directly, one after another.
+    The work is done by the `step` methods of the informers' reflectors and registrations, of `gate`
+    (the circuit breaker for lldap) and of `pool` (the workers). `Manager` calls these methods from
+    threads. Tests call them directly, one after another.
     """
 
     def __init__(self, deps: Dependencies) -> None:

@@ -23,7 +23,8 @@ class FailedVerification(NamedTuple):
 def decide_failed_verification(facts: LoginFacts, digest: str | None) -> FailedVerification:
     """Decide what to record and whether to warn after the generated password has failed.
 
-    `digest` is the digest of the password that failed, or None if the Secret holds no password.
+    `digest` is the digest of the password that failed. It is None if the Secret holds no password
+    or could not be updated.
     """
     is_edited = digest is not None and facts.status.hash not in {None, digest}
     is_in_use = facts.stage is Stage.FIRST

@@ -119,9 +119,9 @@ def _is_still_locked_out(facts: LoginFacts) -> bool:
     is_current = not record.is_outdated(facts.user)
     if record.stage is Stage.REVOKED:
         return has_address or (facts.has_dates and is_current)
-    # A lock-out replaces the e-mail address before the password. So a newer password together with
-    # a normal address was not set by the lock-out. In that case the REVOKING record comes from a
-    # delayed write, and is ignored.
+    # A newer password together with a normal address may be the person's own, so the REVOKING
+    # record is then ignored. Such a record can come from a delayed write, or from a cancelled
+    # deletion (see `Sessions.end_before_deletion`).
     return record.stage is Stage.REVOKING and (has_address or is_current)
 
 

@@ -36,7 +36,7 @@ class Transition(enum.Enum):
     BEGIN_LOCK_OUT = enum.auto()
     CONFIRM_LOCK_OUT = enum.auto()
     CLEAR_LOCK_OUT = enum.auto()
-    """An admin or an earlier operator release has already enabled the locked-out account."""
+    """The recorded lock-out no longer holds in lldap, for example because an admin undid it."""
     ENABLE_AS_NEW = enum.auto()
     """The account is enabled. It had no password before its lock-out, and the policy sets none."""
     ENABLE_FOR_FIRST = enum.auto()

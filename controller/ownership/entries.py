@@ -11,7 +11,7 @@ from lldap.names import BUILT_IN_GROUPS, LLDAP_ADMIN, group_key, user_key
 SHOWN_NAME_BYTES = 128
 DISABLED_DOMAIN = "@disabled.invalid"
 # How long an object waits before it retries a name that will soon be free in lldap, for example
-# because its owner is being deleted. No watch event reports that the name has become free.
+# because its owner is being deleted. A name can become free without a watch event.
 NAME_FREED_SECONDS = 10.0
 
 Entry = User | Group

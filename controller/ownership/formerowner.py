@@ -12,7 +12,8 @@ attribute is a list that can have these values:
 - `from-cluster <id>`: the previous cluster, if the account was taken from a namespace of the same
   name in another cluster.
 
-Older releases ignore the values that they do not know.
+Older releases ignore the values that they do not know. On the group lldap_admin, the attribute
+holds the notes that `notes.py` describes.
 """
 
 import datetime

@@ -1,4 +1,4 @@
-"""Classifies lldap accounts and groups by their owner, for the reports of the command line."""
+"""Classifies lldap accounts and groups by their owner, for the operator and the commands."""
 
 import enum
 
