@@ -68,8 +68,8 @@ class Client:
         """Create a client that sends its requests through `session`.
 
         If `ids_first` is true, the first `read_directory` lists the user ids before it reads any
-        attributes. That takes a few more requests, but lldap does not have to build one response
-        with all photos in it.
+        attributes. That takes a few more requests, but lets the client split the read of a large
+        directory with many photos, so that lldap does not have to build one response with them all.
         """
         self._session = session
         self._bulk = BulkReader(session, ids_first=ids_first)
@@ -252,8 +252,8 @@ class Client:
     ) -> None:
         """Update an account. Fields that are None stay unchanged.
 
-        lldap removes `first_name` or `last_name` if it is empty, and an attribute in `insert` if
-        its value is `[""]`. Raises NotFound if there is no such user.
+        lldap removes `first_name` or `last_name` if it is empty. Since 0.6.2, it also removes an
+        attribute in `insert` whose value is `[""]`. Raises NotFound if there is no such user.
         """
         user = {
             "id": user_id,
@@ -327,7 +327,8 @@ class Client:
     def add_attribute(self, target: Target, attribute: AttributeSchema) -> None:
         """Add an attribute to lldap's user or group schema.
 
-        Raises UniqueViolation if an attribute with this name exists, even with a different type.
+        Raises UniqueViolation if a custom attribute with this name exists, even with a different
+        type. lldap accepts the names of most built-in attributes, such as `mail`.
         """
         variables = {
             "name": attribute.name,

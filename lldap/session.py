@@ -85,8 +85,8 @@ class Metrics(Protocol):
     def observe_call(self, operation: str, outcome: str, seconds: float) -> None:
         """Record one call to lldap and its duration.
 
-        `operation` is the GraphQL field or the URL path. `outcome` is "ok" or the exception's class
-        name.
+        `operation` is the GraphQL field, the URL path, or "directory" for a request of a bulk read.
+        `outcome` is "ok" or the exception's class name.
         """
 
     def observe_login(self, outcome: str) -> None:

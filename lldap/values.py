@@ -74,8 +74,8 @@ _JPEG_BEGINS = b"\xff\xd8"
 def parse(schema: AttributeSchema, values: Sequence[str]) -> Value | None:
     """Parse an attribute's `values` as lldap would. Return None if they unset the attribute.
 
-    lldap's updateUser treats a single empty string as unset, even for a list attribute. Raises
-    InvalidValue if the values do not fit the attribute's type or number of values.
+    Since lldap 0.6.2, updateUser treats a single empty string as unset, even for a list attribute.
+    Raises InvalidValue if the values do not fit the attribute's type or number of values.
     """
     if list(values) == [""]:
         return None

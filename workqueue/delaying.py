@@ -95,7 +95,7 @@ class RateLimiter(Protocol[K_contra]):
         """Record a failure of `key`, and return the seconds to wait before the retry."""
 
     def forget(self, key: K_contra) -> None:
-        """Reset the failure count of `key`, after a success or the deletion of its object."""
+        """Reset the failure count of `key`."""
 
     def num_requeues(self, key: K_contra) -> int:
         """Return the number of failures of `key` since the last `forget`."""
@@ -127,7 +127,7 @@ class ItemExponential(Generic[K]):
         return min(self._base * 2.0**failures, self._cap)
 
     def forget(self, key: K) -> None:
-        """Reset the failure count of `key`, after a success or the deletion of its object."""
+        """Reset the failure count of `key`."""
         with self._lock:
             self._failures.pop(key, None)
 
