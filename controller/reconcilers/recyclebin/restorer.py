@@ -25,7 +25,8 @@ from controller.reconcilers.recyclebin.recyclebin import RecycleBin
 from controller.telemetry.events import EventReason, EventRecorder
 from lldap import Group, User
 
-# This is the CRD's limit on the number of items in an LldapUser's status.lostGroups.
+# An LldapUser's status.lostGroups is cut off at this many names. The CRD documents this limit but
+# does not enforce it.
 MAX_LOST_GROUPS = 1000
 
 
