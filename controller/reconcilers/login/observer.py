@@ -54,6 +54,7 @@ class LoginObserver:
     generated: GeneratedSecrets
     clock: Clock
     # Maps an LldapUser's uid to the number of the resync in which its password was last verified.
+    # It is filled only with lldap before 0.6.3, which reports no password dates.
     _verified_at: dict[str, int] = field(default_factory=dict)
     # Maps the number of the current resync to the uuids of the accounts locked out during it.
     _locked_in: dict[int, set[str]] = field(default_factory=dict)

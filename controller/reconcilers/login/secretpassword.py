@@ -56,8 +56,8 @@ class SecretPassword:
 class SecretPasswords:
     """Verifies the password in a Secret against lldap, and sets it there.
 
-    It is thread-safe. The caller must hold the account's lock. Methods raise ReasonedError and the
-    errors of lldap and of the API server.
+    It is thread-safe. To call a method that may write to lldap, hold the account's lock. Methods
+    raise ReasonedError and the errors of lldap and of the API server.
     """
 
     passwords: Passwords

@@ -36,7 +36,7 @@ class BinFacts:
     is_recorded: bool = True
     """Whether lldap has the entry's recycle-bin attribute, with an owner in this cluster."""
     is_past_delay: bool = False
-    """Whether the deletion delay is over and the operator has begun to end the entry's access."""
+    """Whether the lock-out has begun, after the deletion delay or earlier at spec.expiresAt."""
     seconds_left: float = 0.0
     """The seconds until the lock-out or, once the lock-out has begun, until the final deletion."""
     is_held: bool = False
