@@ -34,7 +34,7 @@ def is_full_reconcile_requested(resource: Resource) -> bool:
 def is_repeated_dry_run(resource: Resource) -> bool:
     """Return whether the status already has a dry-run result for the object's current spec.
 
-    A repeated dry run uses cached data instead of reading lldap again. A new value of the
+    A repeated dry run skips most reads of lldap, and uses cached data instead. A new value of the
     reconcile-at annotation makes this function return False.
     """
     ready = ready_of(resource.recorded)

@@ -26,7 +26,8 @@ RECHECK_SECONDS = 50.0
 class Recheck:
     """Rereads disabled accounts and built-in groups from lldap, and enqueues the affected objects.
 
-    The reads are skipped if there is nothing to check, or if a poll has read lldap recently.
+    The reads are skipped if there is nothing to check, or if all of lldap was read recently. A poll
+    that leaves out the users' photos does not count as such a read.
     """
 
     def __init__(

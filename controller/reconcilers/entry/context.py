@@ -266,7 +266,10 @@ class UserContext(EntryContext[UserSpec]):
 
     @property
     def password_was_ignored(self) -> bool:
-        """Whether `status.managed` shows that passwordPolicy was Ignore before this reconcile."""
+        """Whether `status.managed` existed before the steps ran, but did not list the password.
+
+        That happens if passwordPolicy was Ignore, and also after a restore from the recycle bin.
+        """
         return self.before is not None and PASSWORD not in self.before
 
 

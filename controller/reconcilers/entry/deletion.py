@@ -59,7 +59,7 @@ class EntryDeletion:
         return self.ownership.deletion_policy(resource, owned) is DeletionPolicy.RETAIN
 
     def needs_lldap(self, resource: Resource) -> bool:
-        """Return whether the finalizer must wait out an lldap outage even if no access changes."""
+        """Return whether deleting an LldapGroup must wait for lldap even if no access changes."""
         return self.is_counted(resource) or not self.stays_without_successor(resource)
 
     def is_counted(self, resource: Resource) -> bool:

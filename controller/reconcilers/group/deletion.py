@@ -76,7 +76,10 @@ class GroupDeletion:
                 self.entries.apply(resource, deletion)
 
     def release(self, resource: Resource) -> None:
-        """Leave the group and its members in lldap, without an owner."""
+        """Keep the group and its members in lldap, and hand it to a successor if there is one.
+
+        Otherwise the group is left without an owner.
+        """
         self.entries.release(resource)
 
     def warn_of_remaining_access(self, resource: Resource) -> None:
