@@ -144,7 +144,7 @@ def _run(arguments: argparse.Namespace, servers: Servers, out: TextIO, report: R
         lines = policies.describe_policies(specs, servers.config)
         report.say("\n".join(lines) if content.has_guards else policies.ALL_RETAINED)
     if arguments.invite:
-        named = [(each, folder.name_of(each) if folder else each.name) for each in made]
+        named = [(each, folder.name_to_invite(each) if folder else each.name) for each in made]
         wanted = invitations_for(content.as_read, [(m, n) for m, n in named if n], place.instance)
         _inviter(arguments, servers, report).invite(wanted)
     else:

@@ -192,6 +192,19 @@ class Folder:
             self._report.left_out(what, why)
         return None
 
+    def name_to_invite(self, manifest: Manifest) -> str | None:
+        """Return the name that the object will have in the cluster, or None if that is unknown."""
+        if self.name_of(manifest) is None:
+            return None
+        names = sorted(self.applied_names(manifest))
+        if len(names) == 1 and OBJECT_NAME.fullmatch(names[0]):
+            return names[0]
+        if manifest.kind in {LLDAP_USER.kind, LLDAP_GROUP.kind}:
+            what = f"the invitation for {manifest.kind} {manifest.name}"
+            why = f"the kustomizations name it {list_names(names)}: invite it by hand"
+            self._report.left_out(what, why)
+        return None
+
     def applied_names(self, manifest: Manifest) -> set[str]:
         """Return the object's names after Kustomize has applied namePrefix and nameSuffix.
 

@@ -128,6 +128,16 @@ def test_invitation_uses_object_name_from_existing_file_unless_name_is_variable(
     assert (directory.owner_attr("zoe") or "") == value
 
 
+@pytest.mark.parametrize(
+    ("prefix", "value", "code"), [("prod-", "invite default team-a/prod-zoe", 0), ("${A}-", "", 1)]
+)
+def test_invitation_names_object_with_kustomize_name_prefix(prefix, value, code, tmp_path):
+    bed, directory = peopled()
+    (tmp_path / "kustomization.yaml").write_text(f"namePrefix: {prefix}\nresources: []\n")
+    assert invite(bed, f"--output={tmp_path}").code == code
+    assert (directory.owner_attr("zoe") or "") == value
+
+
 def test_invite_fails_if_owner_attribute_is_user_editable():
     bed, directory = peopled()
     editable = AttributeSchema(MARK_ATTRIBUTE, AttributeType.STRING, is_editable=True)
