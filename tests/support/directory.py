@@ -141,7 +141,7 @@ class Directory:
             _set_mark(store.state.users.row(user_id), owner_attr)
             table.update(user_id, {"modified_date": store.now()}, [], {})
 
-    def set_group_mark(self, name, owner_attr):
+    def set_group_owner_attr(self, name, owner_attr):
         with self._bed.lldap.database() as store:
             key = store.state.groups.keys[name.lower()]
             _set_mark(store.state.groups.row(key), owner_attr)

@@ -121,9 +121,9 @@ def _group_entry(old: Group | None, new: Group) -> Entry:
 
 
 def _owner_steps(old: _E, new: _E) -> list[str]:
-    marks = (parse_owner(each.attributes) for each in (old, new))
+    owner_attrs = (parse_owner(each.attributes) for each in (old, new))
     was, now = (
-        owner_attr if isinstance(owner_attr, OwnerAttribute) else None for owner_attr in marks
+        owner_attr if isinstance(owner_attr, OwnerAttribute) else None for owner_attr in owner_attrs
     )
     if was == now:
         return []

@@ -321,10 +321,10 @@ def _identities(source: Directory) -> Iterator[tuple[tuple[str, ...], str]]:
     entries: list[Entry] = [*source.users, *source.groups]
     for entry in entries:
         if not recycle_state(entry):
-            mark, name = parse_owner(entry.attributes), name_of(entry)
+            owner_attr, name = parse_owner(entry.attributes), name_of(entry)
             yield (
                 (kind_of(entry).kind, name),
-                mark.name if isinstance(mark, OwnerAttribute) else name,
+                owner_attr.name if isinstance(owner_attr, OwnerAttribute) else name,
             )
     for group in source.groups:
         for user in group.members:

@@ -183,7 +183,7 @@ def test_retained_user_keeps_retained_group_when_both_move_to_other_namespace(pa
     bed.user("bob", groups=["payroll"])
     bed.run(3)
     assert bed.ready("LldapUser", "bob") == VERIFIED
-    Directory(bed).set_group_mark("payroll", "invite default team-a/payroll")
+    Directory(bed).set_group_owner_attr("payroll", "invite default team-a/payroll")
     bed.group("payroll")
     resync(bed)
     assert bed.condition("LldapUser", "bob", "GroupsReady")["status"] == "True"

@@ -165,7 +165,7 @@ def test_outdated_owner_attribute_is_overwritten_by_current_owner():
     marks = directory.owner_attr("dana"), directory.group_owner_attr("staff")
     older = owner_attr("uid-0", "before", "team-b", origin="adopted")
     directory.set_owner_attr("dana", older)
-    directory.set_group_mark("staff", older)
+    directory.set_group_owner_attr("staff", older)
     bed.run(700, step=350)
     assert [bed.ready(kind, "x") for kind in KINDS] == [("True", "Verified")] * 2
     assert (directory.owner_attr("dana"), directory.group_owner_attr("staff")) == marks

@@ -114,7 +114,7 @@ def test_group_with_members_is_adopted_after_invitation(bed, directory):
     bed.settle()
     assert bed.ready("LldapGroup", "treasure") == ("False", "NotAdopted")
     assert '"invite default team-a/treasure"' in bed.message("LldapGroup", "treasure")
-    directory.set_group_mark("treasure", "invite default team-a/treasure")
+    directory.set_group_owner_attr("treasure", "invite default team-a/treasure")
     bed.run(700)
     assert bed.ready("LldapGroup", "treasure") == ("True", "Verified")
 

@@ -322,7 +322,7 @@ REPAIRS = [
         "lldap ran in it", shows("team-b/tom released"), code=1),
     Row("doctor/owners check_invitations release",
         [web_ui("set_owner_attr", "erin", "invite default people/erin"),
-         web_ui("set_group_mark", "club", "invite default team-b/club")], doctor,
+         web_ui("set_group_owner_attr", "club", "invite default team-b/club")], doctor,
         "adopt user erin", is_ready(), ["erin"]),
     Row("doctor/objects _finalizers release", UNWATCHED, doctor,
         "have our finalizer", shows("team-b/tom released"), ["tom"]),

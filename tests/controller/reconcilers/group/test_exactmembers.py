@@ -154,7 +154,7 @@ def test_exact_members_removes_no_member_after_other_cluster_takes_over_group():
     bed.group("devs", exactMembers=True)
     becomes(bed, "LldapGroup", "devs")
     directory = strangers(bed, "far")
-    directory.set_group_mark("devs", owner_attr("uid-9", "devs", cluster="cluster-2"))
+    directory.set_group_owner_attr("devs", owner_attr("uid-9", "devs", cluster="cluster-2"))
     bed.clock.advance(MINUTE)
     becomes(bed, "LldapGroup", "devs", ("False", "Conflict"))
     assert directory.members("devs") == {"far"}

@@ -64,7 +64,7 @@ def test_group_returns_to_first_lldapgroup_when_its_new_owner_is_being_deleted(m
     owner_attr = directory.group_owner_attr("Team") or ""
     handed = owner_attr.replace(first, second).replace("team-a/team", "team-a/second")
     number = str(group_ids(bed)["Team"])
-    waits = while_waiting(monkeypatch, bed, lambda: directory.set_group_mark("Team", handed))
+    waits = while_waiting(monkeypatch, bed, lambda: directory.set_group_owner_attr("Team", handed))
     bed.delete("LldapGroup", "second")
     bed.run(2)
     name = ("groupname", "team")
@@ -84,7 +84,7 @@ def test_membership_joins_new_group_when_group_is_replaced_during_lock_wait(monk
     def replace():
         owner_attr = directory.group_owner_attr("Team")
         rename_by_hand(bed, "Team", "Crew")
-        directory.set_group_mark("Crew", None)
+        directory.set_group_owner_attr("Crew", None)
         directory.make_group("Team", owner_attr=owner_attr)
 
     while_waiting(monkeypatch, bed, replace)
