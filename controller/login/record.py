@@ -158,7 +158,11 @@ class PasswordRecord:
         return replace(self, is_undated=user.password_modified_date is None)
 
     def is_outdated(self, user: User) -> bool:
-        """Return whether lldap's password date has changed since this record was written."""
+        """Return whether lldap's password date differs from the date in this record.
+
+        A record without a date is compared with the account's creation time, so it can be outdated
+        as soon as it is written.
+        """
         return not is_same_date(self.date or user.creation_date, password_date(user))
 
 

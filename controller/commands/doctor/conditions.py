@@ -119,6 +119,7 @@ def _awaited(resource: Resource) -> list[tuple[str, str]]:
     """Return the kind and the lldap name of each user or group that the object is waiting for.
 
     A user or group in the spec counts only if the message of the failing condition mentions it.
+    An LldapGroup's spec.includeGroups is not considered.
     """
     needed = [(LLDAP_GROUP.kind, each) for each in named_groups(resource)]
     if resource.kind == LLDAP_MEMBERSHIP.kind:

@@ -323,7 +323,9 @@ class Kustomizations:
     def find_patches(self, file: Path, kind: str, name: str) -> Iterator[tuple[Path, object]]:
         """Yield each patch, replacement or transformer that may change the named object in `file`.
 
-        Each result is the path of the file that defines the change, and its parsed content.
+        Each result is a path and the parsed change. The path is that of the patch file if a patch
+        has one, and otherwise that of the kustomization. For a Secret, generators are yielded too,
+        with None as the change.
         """
         for top in dict.fromkeys([*self._above(file.parent), *self._given]):
             is_scanned = not self._in(top.folder) and file.is_relative_to(top.folder)
