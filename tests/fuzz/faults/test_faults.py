@@ -51,17 +51,17 @@ def test_plan_fails_when_its_fault_is_never_injected():
     ("left_out", "workload", "said"),
     [
         (
-            "membership.writer.Members._write_record",
+            "membership.writer.MembershipWriter._write_record",
             "groups-of-a-user",
             "the grant is not recorded",
         ),
         (
-            "membership.writer.Members._remove",
+            "membership.writer.MembershipWriter._remove",
             "groups-exchanged",
             "forgotten before the account has left",
         ),
         (
-            "membership.writer.Members.add_by_hand_locked",
+            "membership.writer.MembershipWriter.add_by_hand_locked",
             "user-restored-after-the-lock-out",
             "alice: groups",
         ),
