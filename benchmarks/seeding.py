@@ -61,9 +61,9 @@ def _with_status(user: Object, uuid: str, known: Object) -> Object:
     status = objects.ready_status(user, userId=name, uuid=uuid, origin="Created", **known)
     status["managed"] = ["displayName", "email"]
     status["conditions"][0]["message"] = (
-        f"user {name} is in lldap as declared. It has no password yet. For a first one, use "
-        '"Forgot password" in lldap, have an lldap admin set it, or set passwordPolicy to '
-        "GenerateOnce"
+        f"user {name} is in lldap as declared. It has no password yet. For a first one, click "
+        '"Forgot your password?" on lldap\'s login page, have an admin click "Modify password" on '
+        "the user's page, or set passwordPolicy to GenerateOnce"
     )
     head = {key: user[key] for key in ("apiVersion", "kind")}
     return head | {"metadata": {"name": name}, "status": status}
