@@ -74,7 +74,7 @@ def _seed_users(bed: BenchmarkBed, namespace: str, names: list[str], groups: lis
 
 
 def _mark(obj: Object) -> Object:
-    return {"name": MARK, "value": [objects.parse_owner(obj)]}
+    return {"name": MARK, "value": [objects.owner_value(obj)]}
 
 
 def _record(namespace: str, groups: list[Object]) -> list[str]:

@@ -17,7 +17,7 @@ from benchmarks.objects import (
     collection,
     in_parallel,
     memberships,
-    parse_owner,
+    owner_value,
     ready_status,
 )
 from controller.api import API_VERSION
@@ -57,7 +57,7 @@ class Worker:
             "id": spec["username"],
             "email": spec["email"],
             "displayName": spec["displayName"],
-            "attributes": [{"name": "kubernetes-owner", "value": [parse_owner(obj)]}],
+            "attributes": [{"name": "kubernetes-owner", "value": [owner_value(obj)]}],
         }
         made = self._lldap.graphql(CREATE_USER, {"user": user})["createUser"]
         for name in spec.get("groups", ()):
@@ -68,7 +68,7 @@ class Worker:
         """Add the finalizer, create the group in lldap, and write the status."""
         version = self._add_finalizer(obj)
         name = obj["spec"]["displayName"]
-        owner_attr = {"name": "kubernetes-owner", "value": [parse_owner(obj)]}
+        owner_attr = {"name": "kubernetes-owner", "value": [owner_value(obj)]}
         group = {"displayName": name, "attributes": [owner_attr]}
         made = self._lldap.graphql(CREATE_GROUP, {"group": group})["createGroupWithDetails"]
         self._shared.note(made)

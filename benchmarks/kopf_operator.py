@@ -14,7 +14,7 @@ import aiohttp
 import kopf
 
 from benchmarks.floor import ADD_MEMBER, CREATE_GROUP, CREATE_USER, DELETE_USER, GROUPS
-from benchmarks.objects import FINALIZERS, PLURALS, Job, Object, parse_owner, ready_status
+from benchmarks.objects import FINALIZERS, PLURALS, Job, Object, owner_value, ready_status
 from controller.api import GROUP, VERSION
 
 DELETE_GROUP = "mutation($group: Int!) { deleteGroup(groupId: $group) { ok } }"
@@ -99,7 +99,7 @@ async def create_user(body: Any, spec: Any, patch: Any, memo: kopf.Memo, **_: An
         "id": spec["username"],
         "email": spec["email"],
         "displayName": spec["displayName"],
-        "attributes": [{"name": "kubernetes-owner", "value": [parse_owner(body)]}],
+        "attributes": [{"name": "kubernetes-owner", "value": [owner_value(body)]}],
     }
     made = (await memo.lldap.graphql(CREATE_USER, {"user": user}))["createUser"]
     memo.lldap.there(made["id"]).set()
@@ -113,7 +113,7 @@ async def delete_user(spec: Any, memo: kopf.Memo, **_: Any) -> None:
 
 @kopf.on.create(*GROUPS_OF_LLDAP)
 async def create_group(body: Any, spec: Any, patch: Any, memo: kopf.Memo, **_: Any) -> None:
-    owner_attr = {"name": "kubernetes-owner", "value": [parse_owner(body)]}
+    owner_attr = {"name": "kubernetes-owner", "value": [owner_value(body)]}
     group = {"displayName": spec["displayName"], "attributes": [owner_attr]}
     made = (await memo.lldap.graphql(CREATE_GROUP, {"group": group}))["createGroupWithDetails"]
     memo.lldap.groups[made["displayName"]] = made

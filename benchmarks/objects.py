@@ -67,7 +67,7 @@ def collection(namespace: str, kind: str) -> str:
     return f"{base}/namespaces/{namespace}/{PLURALS[kind]}"
 
 
-def parse_owner(obj: Object) -> str:
+def owner_value(obj: Object) -> str:
     """Return the value of the owner attribute that the operator would write for `obj`."""
     metadata = obj["metadata"]
     where = f"{metadata['namespace']}/{metadata['name']}"

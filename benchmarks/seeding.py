@@ -52,7 +52,7 @@ def _account(user: Object) -> Object:
         "id": spec["username"],
         "email": spec["email"],
         "displayName": spec["displayName"],
-        "attributes": [{"name": MARK, "value": [objects.parse_owner(user)]}],
+        "attributes": [{"name": MARK, "value": [objects.owner_value(user)]}],
     }
 
 
