@@ -17,7 +17,9 @@ def test_waiting_user_message_names_unready_attribute_schema_and_its_reason(bed)
     bed.run(35)
 
     assert bed.ready("LldapAttributeSchema", "user-badge") == ("False", "SchemaMismatch")
-    differs = "in lldap with attributeType Integer, not String, isList false, not true: declare"
+    differs = (
+        "in lldap with attributeType Integer, not String, isList false, not true: make the spec"
+    )
     assert differs in bed.message("LldapAttributeSchema", "user-badge")
     assert bed.ready("LldapUser", "alice") == ("False", "DependencyNotReady")
     message = bed.message("LldapUser", "alice")
