@@ -12,8 +12,8 @@ from typing import Final, Generic, Protocol, TypeVar
 K = TypeVar("K", bound=Hashable)
 
 
-# A KeyHeap removes entries lazily. It is rebuilt when its stale entries outnumber the live entries
-# by more than this number, which keeps a small heap from being rebuilt constantly.
+# A KeyHeap removes entries lazily. `put` rebuilds the heap when its stale entries outnumber the
+# live entries by more than this number, which keeps a small heap from being rebuilt constantly.
 _SLACK: Final = 64
 
 
@@ -50,8 +50,9 @@ class QueueStats:
       ready keys, and keys that were added again while being processed, but not delayed keys. A
       priority without keys is left out, so the exporter has to set that series to 0.
     - `adds` counts the adds that were not merged with an earlier add (workqueue_adds_total). A
-      delayed add is counted when it becomes due.
-    - `retries` counts the calls of `add_after` and `add_rate_limited` (workqueue_retries_total).
+      delayed add is counted when its delay ends, even if it ends early.
+    - `retries` counts the calls of `add_after` and `add_rate_limited` until the queue is shut down
+      (workqueue_retries_total).
     - `unfinished_seconds` is the total time that workers have spent on the keys that they are still
       processing (workqueue_unfinished_work_seconds).
     - `longest_running_seconds` is the longest such time of a single key
@@ -69,7 +70,7 @@ class QueueObserver(Protocol):
     """A receiver of metrics on how long the keys of one queue wait and are processed.
 
     The methods are called in the workers' threads, without the queue's lock. They must not raise or
-    block for long, because they run inside a worker's call of `get` or `done`.
+    block for long, because they run inside a worker's call of `get`, `try_get` or `done`.
     """
 
     def queue_duration(self, seconds: float) -> None:
@@ -187,7 +188,8 @@ class Queue(Generic[K]):
         self._name = name
         self._wake = wake
         self._wake_on_rise = wake_on_rise
-        # This lock guards all fields below.
+        # This lock guards the mutable state below. Only the checks for an empty `_wanted` in
+        # `try_get` and `head` do not take it.
         self._lock = threading.Lock()
         # `get` and `shut_down_with_drain` wait on this condition.
         self._condition = threading.Condition(self._lock)
@@ -259,7 +261,8 @@ class Queue(Generic[K]):
     def done(self, key: K) -> None:
         """Mark `key` as processed, and make it ready if it was added again in the meantime.
 
-        Raises NotProcessing if no worker is processing the key.
+        A key that is still delayed keeps its delay. Raises NotProcessing if no worker is processing
+        the key.
         """
         with self._lock:
             since = self._processing.pop(key, None)
