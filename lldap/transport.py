@@ -65,9 +65,9 @@ class Transport(Protocol):
         `before_send` is called once the connection is established, right before the first byte is
         sent. If it raises, its exception propagates and the request is not sent.
 
-        Raises ConnectionFailed if the request was certainly not sent, OutcomeUnknown if it was sent
-        but no complete response arrived, and AnswerTooLarge if the response's body exceeds
-        `max_bytes`.
+        Raises ConnectionFailed if the request was certainly not sent, OutcomeUnknown if it may have
+        been sent but no complete response arrived, and AnswerTooLarge if the response's body
+        exceeds `max_bytes`.
         """
 
 
@@ -77,13 +77,14 @@ class HttpTransport:
     `base_url` may include a path prefix. Proxy variables and ~/.netrc are ignored, and no cookies
     are stored. Host names are resolved by the system's resolver, which has its own timeout.
 
-    Without `ca_file`, the system's CAs are trusted. The file is reloaded when it changes. If it
-    disappears or becomes invalid, its last valid content stays in use.
+    Without `ca_file`, the system's CAs are trusted. A changed file is reloaded for the next new
+    connection. If it disappears or becomes invalid, the content that was last loaded stays in use.
 
     `reach` can redirect connections, for example through a tunnel. The certificate is still
     verified for the host in `base_url`.
 
-    The constructor raises ValueError for an invalid URL, and OSError for an unusable CA file.
+    The constructor raises ValueError for an invalid URL. With HTTPS, it raises OSError for an
+    unusable CA file.
     """
 
     def __init__(
@@ -170,14 +171,15 @@ def _prepare_url(base_url: str) -> str:
         raise ValueError("the URL of lldap must have no user, no query and no fragment")
     try:
         return (Request("POST", base_url).prepare().url or "").rstrip("/")
-    # The error from the requests library is also an OSError, which callers would mistake for a
-    # problem with the CA file. Raise a plain ValueError instead.
+    # The error from the requests library is also an OSError, which HttpTransport's constructor
+    # reserves for a problem with the CA file. Raise a plain ValueError instead.
     except ValueError:
         raise ValueError("the URL of lldap must have a valid host and port") from None
 
 
 def _read_response(response: Response, max_bytes: int) -> Answer:
-    # http.client mistakes an informational response, such as 103 Early Hints, for the final one.
+    # http.client skips 100 Continue, but mistakes any other informational response, such as 103
+    # Early Hints, for the final one.
     if response.status_code < 200:
         raise OutcomeUnknown(_BROKEN)
     # BytesIO saves memory here, because `getvalue` returns its buffer without copying it.
@@ -194,10 +196,11 @@ def _read_response(response: Response, max_bytes: int) -> Answer:
 
 
 def _broke_off(response: Response) -> bool:
-    """Return whether a response without a body was cut off in the middle of its headers.
+    """Return whether a response without a body seems to have been cut off within its headers.
 
     http.client accepts such a response, so it is recognized by the missing Content-Length and
-    Transfer-Encoding. That does not work for HTTP/1.0, where a complete response may lack both.
+    Transfer-Encoding. That does not work for HTTP/1.0 or the status 204, where a complete response
+    often lacks both.
     """
     headers = response.raw.headers
     says_its_length = "Content-Length" in headers or "Transfer-Encoding" in headers

@@ -72,7 +72,7 @@ _JPEG_BEGINS = b"\xff\xd8"
 
 
 def parse(schema: AttributeSchema, values: Sequence[str]) -> Value | None:
-    """Parse an attribute's `values` as lldap would. Return None if they unset the attribute.
+    """Parse an attribute's `values` as lldap would, but return None for a single empty string.
 
     Since lldap 0.6.2, updateUser treats a single empty string as unset, even for a list attribute.
     Raises InvalidValue if the values do not fit the attribute's type or number of values.
@@ -100,8 +100,8 @@ def equal(
 ) -> bool:
     """Return whether an attribute's value in lldap (`live`) equals the desired value (`wanted`).
 
-    None stands for an unset attribute. `live` may contain digests in place of long values. Raises
-    InvalidValue if `wanted` is not valid for the attribute's type.
+    None or a single empty string stands for an unset attribute. `live` may contain digests in place
+    of long values. Raises InvalidValue if `parse` rejects `wanted`.
     """
     goal = None if wanted is None else parse(schema, wanted)
     if live is None:
@@ -139,7 +139,8 @@ def _parse_integer(text: str) -> int:
 def _parse_date_time(text: str) -> Instant:
     """Parse an RFC 3339 timestamp as lldap's date library (chrono) does.
 
-    The time zone is required. Fractional digits after the ninth are dropped.
+    The time zone is required. Fractional digits after the ninth are dropped. Unlike chrono, this
+    function rejects a time outside the years 1 to 9999.
     """
     found = _DATE_TIME.fullmatch(text)
     if not found:

@@ -24,15 +24,14 @@ class DelayingQueue(Queue[K]):
 
     - If a key is delayed several times, it gets the earliest due time and the highest priority of
       those calls.
-    - There is no timer thread. Instead, `get`, `try_get`, `head`, `stats` and `len` first make all
-      due keys ready, in the order of their due times. A blocked `get` wakes up at the next due
-      time.
+    - There is no timer thread. Instead, `get`, `try_get`, `head`, `stats` and `len` first add all
+      due keys, in the order of their due times. A blocked `get` wakes up at the next due time.
     - `shut_down` drops the delayed keys.
 
     A key is never both ready and delayed. `add` cancels the delay of a key, and `add_after` sets no
     delay for a key that is already ready. The key is therefore processed once, as in
-    controller-runtime, whereas client-go would process it twice. If the key is still needed later,
-    the worker must call `add_after` again when it has processed the key.
+    controller-runtime's priority queue, whereas client-go would process it twice. If the key is
+    still needed later, the worker must call `add_after` again when it has processed the key.
 
     The `wake` callback is also called when the next due time moves earlier, so that a worker pool
     that sleeps for `next_due()` seconds can shorten its sleep.
@@ -41,7 +40,8 @@ class DelayingQueue(Queue[K]):
     def add_after(self, key: K, seconds: float, priority: int = 0) -> None:
         """Add `key` after `seconds`, or immediately if `seconds` is zero or negative.
 
-        A key that is already queued is not delayed. The call does nothing after a shutdown.
+        A key that is already queued is not delayed, and a key that is due earlier keeps its due
+        time. The call does nothing after a shutdown.
         """
         with self._lock:
             if self._shutting_down:
@@ -98,7 +98,7 @@ class RateLimiter(Protocol[K_contra]):
         """Reset the failure count of `key`."""
 
     def num_requeues(self, key: K_contra) -> int:
-        """Return the number of failures of `key` since the last `forget`."""
+        """Return the failure count of `key`, which `forget` resets."""
 
 
 class ItemExponential(Generic[K]):
@@ -132,7 +132,7 @@ class ItemExponential(Generic[K]):
             self._failures.pop(key, None)
 
     def num_requeues(self, key: K) -> int:
-        """Return the number of failures of `key` since the last `forget`."""
+        """Return the number of failures of `key` since the last `forget`, up to 1000."""
         with self._lock:
             return self._failures.get(key, 0)
 
@@ -161,7 +161,7 @@ class RateLimitingQueue(DelayingQueue[K]):
         self._limiter = limiter
 
     def add_rate_limited(self, key: K, priority: int = 0) -> None:
-        """Record a failure of `key`, and add the key again after its back-off delay."""
+        """Record a failure of `key`, and call `add_after` with the key's back-off delay."""
         self.add_after(key, self._limiter.when(key), priority)
 
     def forget(self, key: K) -> None:
@@ -169,5 +169,5 @@ class RateLimitingQueue(DelayingQueue[K]):
         self._limiter.forget(key)
 
     def num_requeues(self, key: K) -> int:
-        """Return the number of failures of `key` since the last `forget`."""
+        """Return the limiter's failure count for `key`, which `forget` resets."""
         return self._limiter.num_requeues(key)
