@@ -26,14 +26,14 @@ import orjson
 from informers.objects import Object
 
 SHOWN_MESSAGE: Final = 300
-"""The maximum number of characters of the server's error message that appear in logs."""
+"""The maximum number of characters of the server's message in the `str()` of a StatusError."""
 
 
 class ApiFailure(Exception):  # noqa: N818 - Some subclasses, like EndOfStream, are not errors.
     """The base class of all errors that come from the API server or the connection to it."""
 
     intercepted = False
-    """Whether the response came from an intermediary, such as a proxy, instead of the API server.
+    """Whether the response looks as if a proxy or another intermediary sent it, not the API server.
 
     If so, the exception's message says this and advises the user to check the proxy.
     """
@@ -46,7 +46,10 @@ class _CallFailure(ApiFailure):
 
 
 class ConnectionFailed(_CallFailure):
-    """The connection could not be opened or broke, or the credentials could not be loaded."""
+    """The request failed without a complete response.
+
+    For example, the connection could not be opened or broke, or the credentials were unusable.
+    """
 
 
 class DeadlineExceeded(_CallFailure):
@@ -156,7 +159,10 @@ class StatusError(ApiFailure):
 
 
 _QUOTING = frozenset({400, 422})
-"""The HTTP codes for which the API server's message may quote the object that was sent."""
+"""The HTTP codes whose message `str()` leaves out, because it may quote the object that was sent.
+
+A message with another code, such as the 500 of a failed server-side apply, can quote values too.
+"""
 
 
 _FIELD_UNKNOWN = "field not declared in schema"
@@ -185,15 +191,15 @@ matches any other reason.
 _OF_PROXIES = frozenset({*range(300, 400), 401, 403, 407, 413, 502, 503, 504})
 """The HTTP codes that suggest that a proxy responded instead of the API server.
 
-When the API server itself sends one of these codes, the body is a Status or contains the word
-"apiserver". A response with any other body is attributed to a proxy.
+When the API server itself sends one of these codes, the body is normally a Status or contains the
+word "apiserver". A response with any other body is attributed to a proxy.
 """
 
 _HTML = re.compile(rb"\s*<(?:!doctype|html|head|body)", re.IGNORECASE)
 
 
 def is_web_page(body: bytes) -> bool:
-    """Return whether `body` is HTML, which the API server does not send for API resources."""
+    """Return whether `body` starts like HTML, which the API server does not send for resources."""
     return bool(_HTML.match(body))
 
 

@@ -116,9 +116,10 @@ class SharedInformer:
 
     @property
     def last_contact(self) -> float | None:
-        """The oldest of the times at which each reflector last heard from the API server.
+        """The oldest `last_contact` of the reflectors, or None until every reflector has one.
 
-        The value is a monotonic time. It is None until every reflector has had a valid response.
+        That is the monotonic time of a reflector's last list page, opened watch or event. An error
+        response does not count.
         """
         known = [at for each in self.reflectors if (at := each.last_contact) is not None]
         return min(known) if len(known) == len(self.reflectors) else None

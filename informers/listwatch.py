@@ -66,7 +66,8 @@ class ListerWatcher(Protocol):
 
         A `resource_version` of "" requests the latest state, and "0" accepts any cached state. A
         `limit` of 0 turns pagination off. With a `continue_token`, `resource_version` is not sent,
-        because the token already contains a version and the API server rejects a second version.
+        because the token already contains a version. The API server would reject a second version
+        other than "0".
         """
 
     def watch(self, resource_version: str, timeout_seconds: int) -> WatchStream:
@@ -101,7 +102,7 @@ class RestWatchStream:
         self._begun = b""
 
     def next(self) -> WatchEvent | None:
-        """Wait for the next event, up to the transport's `read_timeout`."""
+        """Wait for the next event. The transport's `read_timeout` applies to each read."""
         while not self._lines:
             piece = self._stream.read()
             if piece is None:

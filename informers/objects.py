@@ -70,10 +70,11 @@ It may modify the object in place, and must not raise.
 
 
 def compacted(objects: Objects) -> Objects:
-    """Return copies of the objects that take about half the memory. This empties `objects`.
+    """Return copies of the objects that lie close together in memory. This empties `objects`.
 
     Dropping fields from a parsed list leaves gaps in the heap that Python cannot return to the
-    operating system. Serializing and parsing the objects again allocates them close together.
+    operating system. The gaps can take as much memory as the objects. Serializing and parsing the
+    objects again allocates them close together.
     """
     written = orjson.dumps(objects)
     objects.clear()
