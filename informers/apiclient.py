@@ -42,7 +42,7 @@ class ApiClientTransport:
 
     Each request gets its token from `Server.authorization`. The optional `renew` callback reloads
     all credentials when they have expired, or when the server responds with 401. After a 401, the
-    request is then repeated once over a new connection.
+    request is then repeated once with the reloaded credentials.
     """
 
     def __init__(
@@ -75,7 +75,7 @@ class ApiClientTransport:
 
     @property
     def host(self) -> str:
-        """The API server's host and port, for use as a metrics label."""
+        """The API server's host, with the port if its URL has one, for use as a metrics label."""
         return self._endpoint.server.url.netloc or ""
 
     def request(
@@ -89,7 +89,10 @@ class ApiClientTransport:
         timeout: float,
         before_send: BeforeSend | None = None,
     ) -> RawResponse:
-        """Send a request and read the whole response within `timeout` seconds."""
+        """Send a request and read the whole response within `timeout` seconds.
+
+        Some steps can overrun the timeout, such as a DNS lookup or the loading of credentials.
+        """
         call = Call(f"{method} {path}", timeout, self._monotonic, before_send)
         answer = self._open(call, method, _target(path, query), headers, body)
         with contextlib.closing(answer):
@@ -224,7 +227,7 @@ class HTTPStream:
     def close(self) -> None:
         """Close the response, which also interrupts a `read` in another thread.
 
-        If the whole body has been read, the connection stays in the pool for later requests.
+        If the whole body has been read, the connection can stay in the pool for later requests.
         """
         self._closed = True
         # Abort first, so that a `read` that is blocked in another thread releases the lock.

@@ -25,7 +25,7 @@ _OTHER_NAME: Final = {62, 64}
 class Call:
     """The deadline and socket of one HTTP request, and whether sending it has begun.
 
-    Only `abort` may be called from another thread.
+    Only `abort` and `end` are thread-safe.
     """
 
     def __init__(
@@ -90,7 +90,10 @@ class Call:
             self._sock = None
 
     def abort(self) -> None:
-        """Cancel the request, and interrupt a thread that is blocked on its socket."""
+        """Cancel the request, and interrupt a thread that is sending it or reading its response.
+
+        A thread that is still opening the connection is not interrupted.
+        """
         # `shutdown` raises OSError if the socket is already closed, which is harmless.
         with self._lock, contextlib.suppress(OSError):
             self._aborted = True

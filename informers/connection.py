@@ -21,7 +21,8 @@ from informers.server import Server, tls_context
 CONNECT_SECONDS: Final = 10.0
 """The timeout for the TCP connect, and separately for the TLS handshake.
 
-A shorter timeout is used if the request has less time left.
+A shorter timeout is used if the request has less time left. With an HTTPS proxy, the TLS handshakes
+use the timeout that the socket already has instead.
 """
 
 _TLS_RECORD_BYTES: Final = 2**14
@@ -84,14 +85,15 @@ class Endpoint:
             )
         except urllib3.exceptions.HTTPError:
             if call.sent:
-                # This connection broke, so the idle connections are probably broken too. Start a
-                # new epoch, which keeps them from being reused.
+                # This connection failed or timed out, so the idle connections may be broken too.
+                # Start a new epoch, which keeps them from being reused.
                 self.epoch = object()
             raise
         finally:
             _CALL.reset(previous)
-        # http.client treats an informational response, such as 103 Early Hints, as the final
-        # response. The real response would stay unread, so close the connection and fail.
+        # http.client skips 100 Continue, but treats other informational responses, such as 103
+        # Early Hints, as final. The real response would stay unread, so close the connection and
+        # fail.
         if response.status < http.HTTPStatus.OK:
             response.close()
             raise OSError(f"unexpected informational response (HTTP {response.status})")

@@ -19,25 +19,32 @@ from workqueue import DelayingQueue, ItemExponential, MetricsProvider, RateLimit
 NAMED_FIRST = (LLDAP_ATTRIBUTE_SCHEMA, LLDAP_GROUP, LLDAP_USER, LLDAP_MEMBERSHIP)
 """The kinds, ordered so that each kind comes before the kinds that refer to it.
 
-Background work follows this order, because an object that is reconciled before its dependencies
-would only have to wait for them.
+Background work of equal priority follows this order, because an object that is reconciled before
+its dependencies may have to wait for them.
 """
 
 PRIORITY_DUE = 100
 """The priority of timers and of urgent access changes, such as a lock-out or an expiry."""
 PRIORITY_CHANGED = 0
-"""The priority of a change in Kubernetes and its follow-up work, which a person may wait for."""
+"""The priority of most changes in Kubernetes and their follow-up work, which people wait for."""
 PRIORITY_WAITED = -50
-"""The priority of most changes found in lldap, and of retries after a wait or a lasting failure."""
+"""The priority of most changes found in lldap, and of retries after an outage of lldap.
+
+A key that keeps failing is also retried at this priority, unless its priority was already lower.
+"""
 PRIORITY_LISTED = -100
-"""The priority of the initial list, of resyncs, and of other work that is not urgent."""
+"""The lowest priority, for work such as reconciling all objects at startup or at a resync."""
 
 RESERVE = 8
-"""One in this many workers is kept free for urgent keys (PRIORITY_CHANGED or higher)."""
-HURRY_SECONDS = 0.5
-"""For this long after an urgent key is added, only one in RESERVE workers takes background keys.
+"""One in this many workers is kept free for urgent keys (PRIORITY_CHANGED or higher).
 
-Concurrent requests slow each other down, so this lets the urgent reconcile finish sooner.
+The number is rounded down, but at least one worker is kept free if there are several.
+"""
+HURRY_SECONDS = 0.5
+"""How long background work is throttled after `Queues.add` adds an urgent key with `overtake`.
+
+During that time, only one in RESERVE workers, but at least one, takes background keys. Concurrent
+requests slow each other down, so this lets the urgent reconcile finish sooner.
 """
 IDLE_SECONDS = 20.0
 """How often an idle worker wakes up to check whether the wall clock has jumped forward."""
@@ -67,7 +74,7 @@ class Work:
 
     @property
     def urgent(self) -> bool:
-        """Whether the key is for a change or a deadline, as opposed to background work."""
+        """Whether the priority is PRIORITY_CHANGED or higher. Other keys are background work."""
         return self.priority >= PRIORITY_CHANGED
 
 
@@ -75,12 +82,12 @@ class Queues:
     """Holds a work queue for each kind, and picks the next key for a worker. It is thread-safe.
 
     The key with the highest priority in any queue comes first. Among urgent keys (PRIORITY_CHANGED
-    or higher) of equal priority, the kinds take turns. Among background keys, the kinds follow the
-    order of NAMED_FIRST.
+    or higher) of equal priority, the kinds take turns. Among background keys of equal priority, the
+    kinds follow the order of NAMED_FIRST.
 
     If there are several workers, background keys never occupy all of them, so some workers remain
-    for urgent keys. Just after an urgent key is added, background keys get even fewer workers,
-    because more changes usually follow.
+    for urgent keys. Just after an urgent key is added, background keys may get even fewer workers
+    (see HURRY_SECONDS), because more changes usually follow.
 
     Delays run on the monotonic clock, but many are computed from a time of day, such as an expiry
     or the end of a stay in the recycle bin. When the wall clock jumps forward, all delays therefore
@@ -188,10 +195,10 @@ class Queues:
         |---|---|---|
         | `rate_limited` | grows | after the queue's back-off |
         | `requeue_after` | is reset | after that time |
-        | neither | is reset | by the next event |
+        | neither | is reset | by the next event, timer or resync |
 
-        A key that keeps failing is retried at a lower priority, so that it does not delay other
-        keys.
+        A key that keeps failing is retried as background work, so that it does not delay urgent
+        keys. If the wall clock jumped forward during the reconcile, the key is enqueued at once.
         """
         queue = self._queues[work.kind]
         is_quick = result.rate_limited and queue.num_requeues(work.key) < QUICK_RETRIES
