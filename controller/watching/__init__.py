@@ -4,9 +4,10 @@ A change rarely concerns only one object. A new LldapGroup, for example, unblock
 LldapMemberships that name it. This package finds the affected objects, and orders the work so that
 a lock-out or a person's edit does not wait behind a resync.
 
-A *key* is the `namespace/name` of an object. Each kind has its own queue, and each queued key has a
-*priority*. A *difference* is a change in lldap that the operator finds by comparing lldap with its
-in-memory copy (`Mirror`), because lldap has no watch API.
+A *key* is the `namespace/name` of an object, or `recycle.bin/<id>` for an account or group in the
+recycle bin. Each kind has its own queue, and each queued key has a *priority*. A *difference* is a
+change in lldap that the operator finds by comparing lldap with its in-memory copy (`Mirror`),
+because lldap has no watch API.
 
 For example, an admin removes alice from `wiki` in lldap's web UI. `polling.py` reads lldap, which
 reveals the difference. `differences.py` enqueues her LldapUser, the LldapGroup and their

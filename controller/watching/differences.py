@@ -29,7 +29,7 @@ FIRST_DELAY_SECONDS = 30.0
 _LOG = logging.getLogger("controller.watching.differences")
 
 _Key = tuple[str, str]
-"""An object's kind and its `namespace/name`."""
+"""A kind, and a key in that kind's work queue, such as an object's `namespace/name`."""
 
 
 class _Seen(NamedTuple):
@@ -49,8 +49,8 @@ class DifferenceHandler:
     | an attribute in the schema | its LldapAttributeSchemas, and the objects that use it |
 
     Two operators could undo each other's changes forever. So a change that keeps coming back is
-    undone after a growing delay, and is only reported in the meantime. Only one thread at a time
-    may call this handler.
+    undone after a growing delay. In the meantime, a reconcile normally just reports the change.
+    Only one thread at a time may call this handler.
     """
 
     def __init__(
@@ -66,7 +66,8 @@ class DifferenceHandler:
     def on_differences(self, found: Differences) -> None:
         """Enqueue the objects that the differences affect.
 
-        An outdated difference does no harm, because a reconcile reads lldap again before it writes.
+        An outdated difference does no harm, because a reconcile gets only the key, and works out
+        for itself what has to change.
         """
         forgotten = self._clock.monotonic() - 2 * self._resync_seconds
         self._seen = {subject: each for subject, each in self._seen.items() if each.at > forgotten}
@@ -164,8 +165,9 @@ class DifferenceHandler:
     def _shorten(self, user_id: str, delay: float) -> float:
         """Cap the delay at FIRST_DELAY_SECONDS if the account must stay locked out.
 
-        The delay of a later difference replaces that of an earlier one, so a long delay would
-        postpone the lock-out.
+        `_enqueue_disabled` has already enqueued the account's keys with a short delay. If a worker
+        has taken such a key since, a long delay would replace the short one and postpone the
+        lock-out.
         """
         user = self._mirror.user(user_id)
         is_urgent = user is not None and lock_out_keys(self._cache, user, self._clock.now())
@@ -195,8 +197,8 @@ class DifferenceHandler:
         """Return the seconds to wait before undoing this change in lldap, and count its repeats.
 
         `was_kept` gets the value that the previous difference of `subject` left, and returns
-        whether the lldap cache still had that value. If not, the operator undid the previous
-        change, so this change counts as a repeat.
+        whether the lldap cache still had that value. If not, the operator has presumably undone the
+        previous change, so this change counts as a repeat.
         """
         seen = self._seen.get(subject)
         repeats = 0 if seen is None or was_kept(seen.after) else seen.repeats + 1

@@ -36,7 +36,8 @@ _ACCESS_FIELDS = ("allowedNamespaces", "includeGroups", "exactMembers", "disable
 
 RECOUNT_SECONDS = 10.0
 # Reconciling a large group is expensive, so the delay before status.memberCount is updated grows
-# with the group. The delay in seconds is the number of members divided by this value.
+# with the group. The delay in seconds is the number of members divided by this value, but at least
+# RECOUNT_SECONDS and at most ten minutes.
 _MEMBERS_PER_SECOND = 20
 
 
@@ -125,7 +126,7 @@ class KindHandler:
         """Enqueue a new object and its related objects.
 
         Related objects are skipped during the initial list, which enqueues every object anyway.
-        They are also skipped for a generated LldapMembership.
+        They are also skipped for a generated LldapMembership whose owner is in the informer cache.
         """
         if self._is_foreign(obj):
             return
@@ -188,7 +189,10 @@ class KindHandler:
                     self._queues.add(other.kind, other.key, PRIORITY_CHANGED, overtake=overtake)
 
     def _is_dropped(self, obj: Object) -> bool:
-        """Return whether `obj` was generated for a name that spec.groups no longer has."""
+        """Return whether `obj` was generated for a name that spec.groups no longer has.
+
+        The result is False if the owning LldapUser is gone, paused or in dry-run.
+        """
         user = self._owning_user(obj)
         if user is None or is_suspended(user):
             return False
@@ -267,10 +271,9 @@ class KindHandler:
             self._enqueue_dry_runs(state)
 
     def _enqueue_dry_runs(self, group: Object) -> None:
-        """Enqueue the LldapUsers in dry-run that name this group or a group that it includes.
+        """Enqueue the LldapUsers in dry-run that name this group or a group in its includeGroups.
 
-        Other LldapUsers are enqueued through their generated LldapMemberships, but a dry run
-        generates none.
+        Other LldapUsers are enqueued through their LldapMemberships, but a dry run generates none.
         """
         for name in (*self._targets(group), *sorted(included_names(group))):
             for user in self._cache.dry_run_users_naming(name):
@@ -375,7 +378,7 @@ def _annotation(obj: Object, name: str) -> str | None:
 
 
 def _trigger_metadata(obj: Object) -> tuple[object, ...]:
-    """Return the metadata that changes when a person edits, annotates or deletes the object."""
+    """Return the generation, the instance, whether deletion has begun, and our annotations."""
     metadata = obj["metadata"]
     annotations = map((metadata.get("annotations") or {}).get, OUR_ANNOTATIONS)
     deleting = "deletionTimestamp" in metadata

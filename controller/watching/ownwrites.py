@@ -8,11 +8,11 @@ import threading
 from controller.harness.resource import Object
 
 KEPT = 4
-"""The number of resourceVersions kept for each object. One reconcile writes at most three."""
+"""The number of resourceVersions kept for each object. One reconcile can write several."""
 
 
 class OwnWrites:
-    """Remembers each resourceVersion that this process wrote, until its watch event arrives.
+    """Remembers the last resourceVersions that this process wrote, until their watch events arrive.
 
     An event that arrives before the response to its write is not recognized. That only causes one
     extra reconcile, which finds nothing to do. The class is thread-safe.
@@ -37,7 +37,7 @@ class OwnWrites:
                 self._versions[uid] = (*self._versions.get(uid, ())[1 - KEPT :], version)
 
     def is_echo(self, obj: Object) -> bool:
-        """Return whether this process wrote this version. If so, forget it and older versions."""
+        """Return whether this version is a remembered write. If so, forget it and older ones."""
         metadata = obj["metadata"]
         uid, version = metadata["uid"], metadata["resourceVersion"]
         with self._lock:

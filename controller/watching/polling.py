@@ -8,9 +8,12 @@ from controller.dispatch.connection import Connection
 from controller.process.clock import Clock
 
 SECONDS_PER_READ_SECOND = 100
-"""The ratio of the poll interval to the duration of a read, so polls take 1 % of the time."""
+"""The lowest ratio of the poll interval to the duration of a read.
+
+Polls therefore take at most about 1 % of the time. The interval never exceeds the resync period.
+"""
 SECONDS_PER_READ_SECOND_WITH_PHOTOS = 33
-"""The ratio of the poll interval to the duration of a read if accounts have photos.
+"""The lowest ratio of the poll interval to the duration of a read if accounts have photos.
 
 Polls may then take 3 % of the time, because lldap loads photos from its database even for a query
 that does not request them.
