@@ -45,9 +45,9 @@ class Refreshed:
     edges: frozenset[tuple[str, int]]
     attributes: frozenset[tuple[Target, str]]
     differences: Differences = field(default_factory=Differences, compare=False)
-    """The changes that others have made in lldap since the previous full read.
+    """The changes that reads have found in lldap since the previous full read.
 
-    The first full read is not compared with anything.
+    Other clients have normally made them. The first full read is not compared with anything.
     """
 
 
@@ -65,15 +65,15 @@ class _Change(NamedTuple):
 class Mirror:
     """A thread-safe in-memory copy of lldap. Only `refresh` and `poll` send requests.
 
-    - Lookups accept ids and names in any letter case, as lldap does. A lookup by id or name does
+    - Lookups ignore letter case by lldap's rules (see `lldap.names`). A lookup by id or name does
       not scan the directory. The returned users and groups are immutable.
     - The data may be stale, because other clients also write to lldap. Read an account or group
       from lldap again before you change or delete it.
     - After lldap has confirmed a write, store the result with a method such as `put_user` or
       `add_edge`. Hold your lock for that account or group meanwhile, so that updates are stored in
       the order of the writes. Store the result of reading a single entry in the same way.
-    - A refresh never undoes an update that was stored after the refresh began.
-    - Values longer than `models.LARGE_VALUE`, such as photos, are stored as digests.
+    - A refresh never undoes a change that a caller made to the mirror after the refresh began.
+    - Attribute values longer than `models.LARGE_VALUE`, such as photos, are stored as digests.
     """
 
     def __init__(self, own_user: str, index: Index, *, clock: Clock) -> None:
@@ -124,7 +124,7 @@ class Mirror:
     def refresh(self, reader: Client, expected: Iterable[str] = ()) -> Refreshed:
         """Replace the mirror's contents with a full read of lldap, and increase `generation`.
 
-        Updates that callers store during the read are kept.
+        Changes that callers make to the mirror during the read are kept.
 
         `expected` holds the ids of users that probably exist but may not be in the mirror yet.
         Known ids let `reader` read in pages. They are passed to it for the first refresh, for every
@@ -139,11 +139,11 @@ class Mirror:
     def poll(
         self, reader: Client, expected: Iterable[str] = (), *, photos: bool = True
     ) -> Differences:
-        """Read lldap into the mirror, and return the changes that others have made in lldap.
+        """Read lldap into the mirror, and return the changes found since the previous full read.
 
         Unlike `refresh`, this does not increase `generation`. If `photos` is false, an account with
-        a photo keeps its cached attributes, unless `Client.read_directory_without_photos` detects
-        that the account has changed.
+        a photo may keep its cached attributes, unless `Client.read_directory_without_photos`
+        detects that the account has changed.
         """
         return self._read(reader, expected, is_poll=True, photos=photos).differences
 
@@ -296,7 +296,7 @@ class Mirror:
             return tuple(snapshot.groups[found] for found in ids)
 
     def holders(self, target: Target, name: str) -> list[str]:
-        """Return the names of the users or groups that have a value of the attribute."""
+        """Return the names of the users or groups on which the attribute is set."""
         key = attribute_key(name)
         if target is Target.USER:
             return [user.id for user in self.users() if key in user.attributes]
@@ -308,8 +308,8 @@ class Mirror:
     def put_user(self, user: User, *, report: bool = False) -> None:
         """Store the user in the mirror, without changing the user's memberships.
 
-        If `report` is true, any difference from the cached user is included in the `Differences`
-        that the next `refresh` or `poll` returns.
+        If `report` is true, the next `refresh` or `poll` reports how the user differs from the
+        cached user, ignoring `modified_date`.
         """
         shown = replace(user, attributes=digested(user.attributes))
         with self._lock:
@@ -336,7 +336,8 @@ class Mirror:
     def set_groups(self, user_id: str, group_ids: Iterable[int]) -> None:
         """Replace the user's cached memberships with `group_ids`, as just read from lldap.
 
-        The next `refresh` or `poll` reports the memberships that were added or removed.
+        The next `refresh` or `poll` reports the memberships that were added or removed. A
+        membership is stored only if its group is cached.
         """
         wanted = frozenset(group_ids)
         shown = self.groups_of(user_id)
@@ -352,7 +353,7 @@ class Mirror:
         """Store the group and its members in the mirror.
 
         The next `refresh` or `poll` reports the members that were added or removed. If `report` is
-        true, it also reports changes to the group's name and attributes.
+        true, it also reports changes to the group's name and attributes, ignoring `modified_date`.
         """
         shown = replace(group, attributes=digested(group.attributes))
         with self._lock:

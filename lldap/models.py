@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 LARGE_VALUE = 512
-"""The length in characters above which bulk reads and the mirror keep only a value's digest.
+"""Bulk reads and the mirror replace an attribute value of more characters than this with a digest.
 
 Otherwise, the users' photos would fill the operator's memory.
 """

@@ -61,10 +61,11 @@ def email_key(email: str) -> str:
 
 
 def member_of_problem(display_name: str) -> str | None:
-    """Return a warning if LDAP searches by `memberOf` cannot match this group name, or else None.
+    """Return a warning if LDAP searches by `memberOf` cannot match this group's DN, or else None.
 
-    lldap splits the group's DN in a search filter at every comma and `=`, and trims the parts. So a
-    name with one of these characters, or with leading or trailing whitespace, never matches.
+    lldap splits the group's DN in a search filter at every comma and `=`, and trims the parts. So
+    the DN does not match if the name has one of these characters, or begins or ends with
+    whitespace.
     """
     if "," in display_name or "=" in display_name:
         cause = "has a comma or ="
