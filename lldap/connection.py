@@ -1,7 +1,8 @@
 """An adapter for the requests library that enforces one deadline for a whole HTTP call.
 
 The library's own timeouts apply to each socket operation separately, so they do not limit a call.
-The adapter also runs a callback right before it sends the first byte, which can cancel the call.
+The deadline cannot interrupt a DNS lookup or a `Reach` function. The adapter also runs a callback
+right before it sends the request's first byte, which can cancel the call.
 """
 
 import math
@@ -253,7 +254,7 @@ def _connect_to_any(host: str, port: int) -> socket.socket:
     """Try the host's IP addresses in order, and return a socket to the first that accepts.
 
     Each address but the last gets a short timeout. urllib3 would spend the call's whole timeout on
-    one unreachable address, such as a dead node or an IPv6 address without a route.
+    one address that does not respond, such as a dead node's or one that a firewall blocks silently.
     """
     failure = OSError("the name has no address")
     addresses = socket.getaddrinfo(host, port, type=socket.SOCK_STREAM)

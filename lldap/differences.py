@@ -19,7 +19,7 @@ _Entry = TypeVar("_Entry", User, Group)
 class Difference(NamedTuple, Generic[_Value]):
     """An entry as it was cached (`before`) and as it was then read from lldap (`after`).
 
-    None means that the entry did not exist at that time.
+    `before` is None if the entry was not cached. `after` is None if the read did not find it.
     """
 
     before: _Value | None

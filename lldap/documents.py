@@ -26,7 +26,7 @@ DIRECTORY_MAX_BYTES = 256 * 2**20
 """The response size limit for a bulk read that cannot be split (one account, or all groups)."""
 
 DIRECTORY_SECONDS = 300.0
-"""The minimum timeout for a request that lists many users.
+"""The minimum timeout for each request of a bulk read.
 
 It is long because lldap's time for a list grows with the square of the attribute values in it.
 """

@@ -38,9 +38,9 @@ class LldapError(Exception):
     """The base class of the errors that a call to lldap raises."""
 
     intercepted = False
-    """Whether the response came from something in front of lldap, such as a proxy.
+    """Whether the response appears to come from something in front of lldap, such as a proxy.
 
-    If so, the message says this and gives advice. The exception's class keeps its usual meaning.
+    If so, the message gives advice about the proxy. The exception's class keeps its usual meaning.
     """
 
     def __init__(self, message: str, *, server_text: str = "") -> None:
@@ -53,7 +53,7 @@ class Unavailable(LldapError):
 
 
 class ConnectionFailed(Unavailable):
-    """The connection to lldap could not be established, so the request was not sent."""
+    """The request was not sent, usually because no connection to lldap could be established."""
 
 
 class OutcomeUnknown(Unavailable):
@@ -71,7 +71,7 @@ class OutcomeUnknown(Unavailable):
 
 
 class BadAnswer(OutcomeUnknown):
-    """The response could not be understood, or was an HTTP server error."""
+    """The response could not be understood or used, or had an unexpected HTTP status."""
 
 
 class AnswerTooLarge(OutcomeUnknown):
@@ -79,14 +79,14 @@ class AnswerTooLarge(OutcomeUnknown):
 
 
 class Transient(LldapError):
-    """lldap's database rolled back after a lock conflict. Nothing was written, so retry."""
+    """lldap's database rolled back a transaction or a query after a lock conflict, so retry."""
 
 
 class Unclassified(LldapError):
     """lldap reported an error that `lldap.classify` does not recognize, or a logout failed.
 
-    Do not conclude that an entry is missing or that the failure is permanent. Read the entry again
-    and retry.
+    Do not conclude that an entry is missing. Unless the error is `SessionsRemain`, the failure may
+    be temporary, so read the entry again and retry.
     """
 
 
@@ -154,7 +154,7 @@ class ForeignKeyViolation(ConstraintViolation):
 
 
 class InvalidValue(Rejected):
-    """The value of `attribute` is not valid for the attribute's type."""
+    """The value of `attribute` is not accepted, usually because it does not fit the type."""
 
     def __init__(self, attribute: str, reason: str, *, server_text: str = "") -> None:
         super().__init__(f"attribute {attribute}: {reason}", server_text=server_text)

@@ -1,8 +1,11 @@
 """Recognizes responses that come from a proxy, an Ingress or a login portal instead of lldap.
 
-lldap uses few HTTP statuses, and begins its error texts with known words. Any other response was
-written by an intermediary. Advice about lldap's accounts or its log would then mislead, because
-lldap may never have seen the request.
+lldap uses few HTTP statuses, and begins its error texts with known words. A response that does not
+fit is taken to come from an intermediary. Advice about lldap's accounts or its log would then
+mislead, because lldap may never have seen the request.
+
+HTTP 413 always counts as an intermediary's response, although lldap also sends it for a GraphQL
+request of more than 16 MiB.
 """
 
 import re
@@ -24,7 +27,7 @@ _USE_THE_SERVICE = "LLDAP_URL to the address of lldap's Service"
 
 
 def is_intercepted(answer: Answer) -> bool:
-    """Return whether an unexpected response came from a proxy or portal instead of from lldap.
+    """Return whether an unexpected response appears to come from a proxy or portal, not from lldap.
 
     lldap itself sends an empty 401 for a request without a token. The operator sends a token
     wherever one is needed, so an empty 401 means that a proxy has refused the request or dropped
