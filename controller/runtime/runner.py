@@ -26,9 +26,9 @@ If the Lease was lost, the connections are closed without this wait.
 JOIN_SECONDS = 0.5
 """The part of STOP_SECONDS that is reserved for joining the remaining threads."""
 FLUSH_SECONDS = 1.0
-"""How long the shutdown may spend on sending the remaining Kubernetes events."""
+"""For how long the shutdown may start requests that send the remaining Kubernetes events."""
 FIRST_POLL_SECONDS = 0.002
-"""The first polling interval of `Runner.until`, which doubles after each poll.
+"""The first polling interval of `Runner.until`, which doubles after each poll up to a limit.
 
 It starts small because most waits during startup are short.
 """
@@ -193,7 +193,7 @@ class Runner:
     # --- shutdown --------------------------------------------------------------------------
 
     def _shut_down(self) -> None:
-        """Stop all threads and close all connections, within STOP_SECONDS."""
+        """Ask all threads to stop, close all connections, and wait for at most STOP_SECONDS."""
         end = self._clock.monotonic() + STOP_SECONDS
         self.workers.stop()
         idle = self.workers.join(0.0 if self._stop.lease_lost else GRACE_SECONDS)

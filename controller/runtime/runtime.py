@@ -37,7 +37,7 @@ class Runtime:
         """Read the settings from the environment, and create the clients and informers.
 
         `name` is the name of the operator and of its Lease. `plurals` maps each kind to its plural
-        name. Raises ConfigError if an environment variable or the kubeconfig is invalid.
+        name. Raises ConfigError if a setting in `VARIABLES` or the kubeconfig is invalid.
         """
         settings = load_some(VARIABLES, os.environ, {}, detect(os.environ, terminal=False))
         self._settings = settings
@@ -199,6 +199,7 @@ class Runtime:
     def _is_untouched(self) -> bool:
         """Return whether no object has a status yet, which suggests that no replica has ever led.
 
-        The first leader then does not need to wait for a former leader's requests to finish.
+        If there is no sign of a Lease either, the first leader does not wait for a former leader's
+        requests to finish.
         """
         return not any("status" in obj for i in self.informers.values() for obj in i.store.list())

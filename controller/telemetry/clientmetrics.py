@@ -268,7 +268,7 @@ class RestMetrics:
 
     client-go also has metrics for rate limiting, DNS lookups and retries. They are left out,
     because this client has no rate limiter, does not time DNS lookups separately from connecting,
-    and leaves retries to its callers.
+    and leaves retries to its callers, except for one repeat with new credentials after a 401.
     """
 
     def __init__(self, families: Families) -> None:
@@ -356,19 +356,23 @@ class InformerMetrics:
         )
 
     def listed(self, name: str, seconds: float, objects: int) -> None:
-        """Record that the informer `name` has listed all its objects and replaced its cache."""
+        """Record that the reflector `name` has listed its objects and stored them in the cache.
+
+        An informer has one reflector for each watched namespace, or one for the whole cluster.
+        """
         self._lists.labels(name).observe(seconds)
         self._objects.labels(name).set(objects)
-        # Create the failure series at 0, or Prometheus's `increase()` would miss the first failure.
+        # Create these two failure series at 0, or Prometheus's `increase()` would miss the first
+        # failure that each of them counts.
         self._handler_failures.labels(name)
         self._failures.labels(name, "ConnectionFailed")
 
     def event(self, name: str, event_type: str) -> None:
-        """Count a watch event that the informer `name` has received."""
+        """Count a watch event that the reflector `name` has received."""
         self._events_of(name, event_type).inc()
 
     def failed(self, name: str, error: str) -> None:
-        """Count a failed list or watch request of the informer `name`."""
+        """Count a failed list or watch request of the reflector `name`."""
         self._failures.labels(name, error).inc()
 
     def handler_failed(self, name: str) -> None:

@@ -107,10 +107,10 @@ class LldapMetrics:
 class Metrics:
     """Holds all Prometheus metrics of one operator process. It is thread-safe.
 
-    The work queues, informers and clients report through adapters such as `self.workqueue`. The
-    operator's own metrics are plain prometheus-client objects, which callers update directly. Most
-    gauges get a callback through `set_function`. The callback runs at each scrape, so it must be
-    quick and must not raise.
+    The work queues, informers and clients report through adapters such as `self.workqueue`. Most of
+    the operator's own metrics are plain prometheus-client objects, which callers update directly.
+    Most gauges get a callback through `set_function`. The callback runs at each scrape, so it must
+    be quick and must not raise.
     """
 
     def __init__(self, kinds: Sequence[str]) -> None:
@@ -204,7 +204,7 @@ class Metrics:
         self._begin(kinds)
 
     def _begin(self, kinds: Sequence[str]) -> None:
-        """Export the counters' known label values at 0 from the start.
+        """Export the following counters at 0 from the start, for their known label values.
 
         Otherwise a series would first appear with the value 1, and `increase()` would miss that
         step.
