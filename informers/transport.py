@@ -41,12 +41,12 @@ class RawStream(Protocol):
 
         A non-blocking stream returns None if no data is available yet.
 
-        Raises ConnectionFailed if the connection breaks, DeadlineExceeded if no byte arrives within
-        `read_timeout`, and StreamClosed after `close`.
+        Raises ConnectionFailed if the connection breaks, DeadlineExceeded if no byte arrives in
+        time (see `Transport.stream`), and StreamClosed after `close`.
         """
 
     def close(self) -> None:
-        """Close the connection, which also interrupts a `read` in another thread."""
+        """Close the response, which also interrupts a `read` in another thread."""
 
 
 class Transport(Protocol):

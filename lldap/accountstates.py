@@ -26,21 +26,22 @@ class AccountStateReader:
         self.compares_dates = True
         """Whether lldap can filter users by the date of their last password change.
 
-        After the filter has failed once, this stays False, because lldap logs each failure.
+        It is True until the filter turns out not to work. The filter is then not tried again,
+        because lldap logs each failed query.
         """
 
     def read(self, users: Sequence[User]) -> list[ListedUser]:
         """List those of `users` that still exist in lldap, without their attributes.
 
         While `compares_dates` is true, a user is also left out if the password's date in lldap
-        differs from the date in `users`.
+        differs from the date in `users`. A user without a date in `users` is matched by id alone.
         """
         if self.compares_dates:
             try:
                 return self._list(list(map(_with_same_date, users)))
             except Unclassified:
-                # Retry without the date filter. If the error has another cause, the retry raises
-                # it.
+                # Retry without the date filter. If the error has another cause that persists, the
+                # retry raises it.
                 pass
         found = self._list([_equals("id", user.id) for user in users])
         self.compares_dates = False

@@ -5,9 +5,9 @@ This module therefore builds its own pages. A page is a list of users that is fi
 one GraphQL request can hold many pages. The size of each account is remembered, so that the next
 read can plan its requests.
 
-lldap loads the photos of all users in a list even if the query selects only their ids, and it
-serves no other request meanwhile. So users are requested by id where that helps, and an open-ended
-list fetches the rest.
+lldap loads the photos of all users in a list even if the query selects only their ids, and other
+requests may have to wait meanwhile. So users are requested by id where that helps, and an
+open-ended list fetches the rest.
 
 A race in lldap can drop attributes from a list (see `lldap.lists`). This module reads the entries
 that may be affected again.
@@ -53,7 +53,8 @@ gets a request of its own.
 BATCH_BYTES = 6 * 2**20
 """The planned total size of long attribute values, such as photos, in one response.
 
-A response for several users is discarded if it exceeds about twice this size.
+The size limit of a response for several users is twice this size, plus `_USER_BYTES` for each
+expected user.
 """
 
 PHOTO_BYTES = 2**13
@@ -89,7 +90,7 @@ _Listed = tuple[dict[str, Any], list[ListedUser]]
 class BulkReader:
     """Reads many users at once, and replaces long attribute values with digests.
 
-    Callers must pass user ids in lower case. It is thread-safe.
+    Callers must pass user ids in the form that `names.user_key` returns. It is thread-safe.
     """
 
     def __init__(self, session: Session, *, ids_first: bool) -> None:
@@ -111,9 +112,10 @@ class BulkReader:
         """
 
     def lock_if_large(self, user_id: str) -> AbstractContextManager[object]:
-        """Return the lock to hold while reading this user, or a no-op if the account is small.
+        """Return the lock to hold while reading this user.
 
-        Large accounts share one lock, so that threads do not all download large photos at once.
+        Large accounts share one lock, so that threads do not all download large photos at once. If
+        the account is small or its size is unknown, the returned lock is a no-op.
         """
         is_large = self._sizes.get(user_id, 0) > _LARGE_ACCOUNT
         return self._large_read if is_large else nullcontext()
@@ -121,7 +123,7 @@ class BulkReader:
     def photo_sizes(self) -> dict[str, int]:
         """Return the size in bytes of each account's long values, for accounts with a photo.
 
-        The sizes are those of the last bulk read.
+        Each size is from the last bulk read that downloaded the account.
         """
         return {user: size for user, size in self._sizes.copy().items() if size > PHOTO_BYTES}
 
@@ -167,9 +169,10 @@ class BulkReader:
         return has_photo and not (self._states.read([user]) and self._states.compares_dates)
 
     def _refreshed(self, ids: Iterable[str], cached: Cached) -> Iterator[ListedUser]:
-        """Yield the cached accounts in `ids` that still exist, downloading only the changed ones.
+        """Yield the cached accounts in `ids` that still exist, downloading those that seem changed.
 
-        A query without attributes shows which accounts differ from `cached`.
+        Accounts are compared with `cached` by a query without attributes. So a change to only a
+        photo or a custom attribute goes unnoticed.
         """
         for batch in self._batches(sorted(ids), self._page):
             before = {user.id: (user, groups) for user, groups in map(cached, batch) if user}
@@ -205,7 +208,7 @@ class BulkReader:
         return step * sampled > _limit(len(ids))
 
     def _read_as_planned(self, known: set[str], read: Sequence[ListedUser] = ()) -> _Listed | None:
-        """Read all users, groups and the schema in as few requests as the known sizes allow.
+        """Read all users, groups and the schema, in requests that are planned from the known sizes.
 
         `read` holds the users that the caller has already read. Return None if the request for the
         remaining users was too large for the size limit or for lldap's database.
@@ -285,7 +288,10 @@ class BulkReader:
             count = max(1, min(fitting, 2 * count, _PAGE))
 
     def _list_if_small(self, ids: Sequence[str]) -> list[ListedUser] | None:
-        """Read the users with these ids, or return None if they do not fit into one request."""
+        """Read the users with these ids, or return None if they do not fit into one request.
+
+        A request for a single user cannot be split, so it raises instead of returning None.
+        """
         is_single, pages = len(ids) == 1, _pages(ids, self._page)
         try:
             return self._list(pages, None if is_single else len(ids), users_alone=True)[1]
@@ -353,7 +359,7 @@ def _limit(users: int) -> int:
 
 
 def _is_too_much(error: Unavailable) -> bool:
-    """Return whether the response was too large, or lldap got no database connection in time."""
+    """Return whether the response was too large, or lldap got no database connection."""
     gave_up = type(error) is Unavailable and bool(error.server_text)
     return gave_up or isinstance(error, AnswerTooLarge)
 

@@ -1,9 +1,10 @@
 """Converts lldap's error responses into the exceptions of `lldap.errors`.
 
-lldap reports most errors only as text. The first row of `TABLE` that matches the HTTP status and
-the text determines the exception. The texts come from lldap and from its databases (SQLite,
-PostgreSQL and MariaDB/MySQL). Patterns are anchored at the start, because the rest of a text can
-contain user input.
+lldap reports most errors only as text. The first row of `TABLE` that fits the request, the HTTP
+status and the text determines the exception. HTTP 409 and the responses of a proxy are handled
+without the table. The texts come from lldap and from its databases (SQLite, PostgreSQL and
+MariaDB/MySQL). Patterns are anchored at the start, because the rest of a text can contain user
+input.
 
 If no text matches, the HTTP status determines the exception. An unknown text never becomes
 NotFound, so callers do not conclude from it that an entry is missing.
@@ -71,7 +72,7 @@ class Row:
 def graphql_error(asked: Asked, status: int, messages: Iterable[str]) -> errors.LldapError:
     """Return the exception for the error messages of one GraphQL response.
 
-    If there are several messages, an error that may be retried wins over a final rejection.
+    If there are several messages, Unsupported has the highest priority and Rejected the lowest.
     """
     return min((_first(asked, status, message) for message in messages), key=_finality)
 
@@ -299,6 +300,7 @@ TEXTS: tuple[tuple[str, _Make], ...] = (
         _OTHER_SCHEMA,
         _error(errors.Unsupported, "lldap lacks a required API feature; use 0.6.0 or newer"),
     ),
+    # lldap rejects an argument, or the request as a whole.
     (
         r'Variable "\S+" (?:got invalid value|of required type)',
         _error(errors.Rejected, "lldap does not take an argument"),
