@@ -26,7 +26,8 @@ PAGE_SIZE: Final = 500
 WATCH_SECONDS: Final = 300.0
 """The base duration of a watch, which is multiplied by a random factor between 1 and 2.
 
-The random factor keeps the reflectors from reconnecting all at once.
+The random factor keeps the reflectors from reconnecting all at once. A watch is shorter if the next
+periodic list is due earlier.
 """
 
 RELIST_JITTER: Final = 0.1
@@ -100,7 +101,7 @@ class ReflectorTarget(Protocol):
         """Process one page of a list, and return the objects to keep from that page.
 
         After the last page, the reflector passes all kept objects to `replace`. If the list fails
-        before its last page, `replace` is not called. This method may modify `objects`.
+        or has to start again, it drops the objects kept so far. This method may modify `objects`.
         """
 
     def replace(self, objects: list[Object]) -> None:
@@ -179,7 +180,10 @@ class Reflector:
         """The resourceVersion of the last list, event or bookmark. The next watch starts there."""
         self.has_listed = False
         self.last_contact: float | None = None
-        """The monotonic time of the last list page, opened watch or event, or None before any."""
+        """The monotonic time of the last list page, opened watch or event, or None before any.
+
+        Malformed pages and ERROR events do not count.
+        """
         self._listwatch = listwatch
         self._target = target
         self._clock = clock
@@ -189,7 +193,7 @@ class Reflector:
         self._logger = logger or logging.getLogger("informers")
         self._last_answer = last_answer
         self._not_before = -math.inf
-        # This is the time at which the most recent back-off ends or ended.
+        # This is the time at which the most recent back-off is or was due to end.
         self._retried_at = -math.inf
         # This is the time at which the last attempt failed to reach the API server. It is infinity
         # unless the reflector is backing off after such a failure.
@@ -199,7 +203,7 @@ class Reflector:
         self._opened = -math.inf
         # This is True until the current watch delivers its first event or bookmark.
         self._silent = True
-        # This lock guards `_stream` and `_stopping`.
+        # This lock guards changes to `_stream` and `_stopping`.
         self._lock = threading.Lock()
         self._stream: WatchStream | None = None
         self._stopping = False
@@ -208,6 +212,7 @@ class Reflector:
         """List the objects, open a watch or handle one event, depending on the current state.
 
         Returns the seconds to wait before the next step, or infinity if the reflector is stopped.
+        A step during a back-off may only return another wait.
         """
         if self._stopping:
             return self._halt()
@@ -370,7 +375,11 @@ class Reflector:
         return self._wait(wait)
 
     def _pause(self, error: ApiFailure) -> float:
-        """Return the seconds to wait after `error`: its Retry-After, or else the next back-off."""
+        """Return the seconds to wait after `error`.
+
+        That is its Retry-After, up to MAX_RETRY_AFTER_SECONDS. If Retry-After is missing or zero,
+        it is the next back-off.
+        """
         if isinstance(error, StatusError) and error.retry_after:
             return min(error.retry_after, MAX_RETRY_AFTER_SECONDS)
         now = self._clock.monotonic()

@@ -30,7 +30,7 @@ METADATA_LIST: Final = "application/json;as=PartialObjectMetadataList;v=v1;g=met
 METADATA_ONE: Final = "application/json;as=PartialObjectMetadata;v=v1;g=meta.k8s.io"
 
 NO_ANSWER: Final = "<error>"
-"""The value of the metrics label `code` for a request whose response was not read completely."""
+"""The value of the metrics label `code` if the transport raised instead of returning a response."""
 
 
 class PatchType(enum.StrEnum):
@@ -94,8 +94,8 @@ class RestClient:
     ) -> None:
         """Create a client that sends its requests through `transport`.
 
-        `host` is only a label for metrics. `now` returns the wall-clock time, which is needed when
-        a Retry-After header holds a date.
+        `host` is only a label for metrics. `now` returns the wall-clock time, which may be needed
+        when a Retry-After header holds a date.
         """
         self._transport = transport
         self._call_seconds = call_seconds
@@ -110,7 +110,10 @@ class RestClient:
 
     @property
     def last_answer(self) -> float:
-        """The monotonic time of the last response of any status, or -inf before the first."""
+        """The monotonic time at which the transport last returned a response of any status.
+
+        It is -inf before the first response.
+        """
         return self._answered[0]
 
     def fenced(self, fence: BeforeSend) -> "RestClient":
@@ -140,7 +143,7 @@ class RestClient:
     def post(
         self, path: str, body: Object, *, query: Query = (), timeout: float | None = None
     ) -> Object:
-        """Create an object, and return it as the server stored it."""
+        """Send a POST request, usually to create an object, and return the server's response."""
         return self._call("POST", path, body, query=query, timeout=timeout)
 
     def put(
@@ -213,7 +216,7 @@ class RestClient:
             return stream
         body = b""
         with contextlib.closing(stream), contextlib.suppress(ApiFailure):
-            # One read is enough, because the Status in an error response is short.
+            # One read is usually enough, because the Status in an error response is short.
             body = stream.read() or b""
         raise self._refused("GET", path, RawResponse(stream.status, stream.headers, body))
 

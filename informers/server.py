@@ -75,7 +75,7 @@ class TlsContexts:
 
 
 def http_url(url: str, default_scheme: str) -> Url:
-    """Parse the HTTP or HTTPS URL of a server or proxy.
+    """Parse the HTTP or HTTPS URL of a server or proxy, adding `default_scheme` if it has none.
 
     Raises ValueError for any other URL. The error does not quote the URL, which may contain a
     password.
@@ -95,9 +95,10 @@ class Server:
 
     url: Url
     tls: Callable[[], ssl.SSLContext] = field(default_factory=lambda: functools.cache(tls_context))
-    """A function that returns the TLS context, and is called for each new connection.
+    """A function that returns the TLS context, and is called for each new TLS connection.
 
-    If it raises OSError, the connection uses the last context that it returned.
+    If it raises OSError, the connection uses the last context that it returned to the same
+    connection pool. If there is no such context, the connection fails.
     """
     server_name: str | None = None
     authorization: Callable[[], str | None] = lambda: None
@@ -113,7 +114,7 @@ class Server:
     def of(cls, api_client: "ApiClient | Self") -> Self:
         """Return the connection settings of an ApiClient. A Server is returned unchanged.
 
-        Raises ValueError if the client is configured with a SOCKS proxy.
+        Raises ValueError if the client uses a SOCKS proxy or an invalid URL.
         """
         return api_client if isinstance(api_client, cls) else cls._of_client(api_client)
 

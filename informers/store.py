@@ -19,11 +19,11 @@ class Store:
     """A thread-safe cache of objects by key (see `objects.key_of`), with named indexes.
 
     It returns the stored objects and not copies, so callers must not modify them. Each change is
-    atomic, including `replace`.
+    atomic, except that `len` can see a `replace` that is still in progress.
     """
 
     def __init__(self, indexers: Mapping[str, IndexFunc] | None = None) -> None:
-        # This lock guards `_objects` and `_indexes`.
+        # This lock guards `_objects` and `_indexes`. Only `__len__` reads without it.
         self._lock = threading.RLock()
         self._objects: dict[str, Object] = {}
         self._indexes = {name: _Index(of) for name, of in (indexers or {}).items()}
