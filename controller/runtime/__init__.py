@@ -9,7 +9,8 @@
 
 For example, an author creates a `Runtime`, calls `add_controller` for each kind, and calls `run`.
 The process serves its probes, fills the informer caches, acquires the Lease and starts the workers.
-On SIGTERM it lets the running reconciles finish, releases the Lease and exits.
+On SIGTERM it gives the running reconciles a few seconds to finish. If they do, it releases the
+Lease before it exits.
 
 Read `runtime.py` first.
 """

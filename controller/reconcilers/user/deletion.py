@@ -87,9 +87,9 @@ class UserDeletion:
         """Return `Effect.ACCESS` if the finalizer must wait while lldap is down.
 
         There is no need to wait if the account is retained, has no named successor, and already has
-        the access that the final spec asks for. Such an account may still wait so that the guard
-        against mass deletion can count it. While lldap is down, deciding that can take one dry-run
-        request to the API server.
+        the access that the final spec asks for. Such an account may still wait if it is disabled,
+        or so that the guard against mass deletion can count it. While lldap is down, the decision
+        can take one dry-run request to the API server.
         """
         waits = (
             not self.entries.stays_without_successor(resource)
@@ -142,9 +142,9 @@ class UserDeletion:
     def _is_namespace_terminating(self, resource: Resource) -> bool:
         """Return whether the API server says that the object's namespace is being deleted.
 
-        The operator has no permission to read that namespace. It may create LldapMemberships there,
-        and the API server refuses a dry run of that with the cause NamespaceTerminating. Any other
-        response counts as False, so the deletion goes on waiting.
+        The operator usually has no permission to read that namespace. It may create
+        LldapMemberships there, and the API server refuses a dry run of that with the cause
+        NamespaceTerminating. Any other response counts as False, so the deletion goes on waiting.
         """
         membership = new_generated(resource, "namespace-check")
         try:
@@ -156,7 +156,7 @@ class UserDeletion:
     def plan_deletion(self, resource: Resource) -> list[Change]:
         """Return the changes that deleting the LldapUser would make, for a dry run."""
         cached = self.entries.entry_of(resource)
-        # An account whose password has not been replaced yet joins no group while its LldapUser
+        # An account that still waits for a new password joins no group while its LldapUser
         # exists. Which groups it joins afterwards depends on its current groups, so read them from
         # lldap.
         waits = isinstance(cached, User) and awaits_new_password(resource, cached)
@@ -271,7 +271,8 @@ class UserDeletion:
     def _enable(self, ctx: UserContext) -> None:
         """Enable a retained account again, and restore its e-mail address and password if possible.
 
-        This cannot wait, because the real address is in the spec and is lost with the LldapUser.
+        This cannot wait, because the operator no longer enables the account once the LldapUser is
+        gone.
         """
         directory = self.entries.directory
         if changes := self.logins.plan_enabling(ctx):
@@ -316,7 +317,8 @@ class UserDeletion:
             and (changes := self.logins.plan_lock_out(ctx))
             and self.logins.apply_lock(ctx, changes)
         ):
-            # The lock-out is not confirmed yet, so keep the finalizer and reconcile again.
+            # The lock-out is not confirmed yet, or the account is still in a group. Keep the
+            # finalizer and reconcile again.
             raise StaleObject
         failures.raise_first()
         if ctx := self._enabling_context(view, self.entries.directory.latest(user)):
@@ -345,7 +347,9 @@ class UserDeletion:
     def _enabling_context(self, view: CacheView, user: User) -> UserContext | None:
         """Return a reconcile context if a retained account has to be enabled again, else None.
 
-        That happens if the LldapUser was enabled and then deleted before the next reconcile.
+        That happens if the LldapUser was enabled and then deleted before the next reconcile. The
+        result is also None if the e-mail address in the spec is taken, or if the LldapUser may not
+        change the account or has an invalid spec.
         """
         resource = view.subject
         if not (resource and view.retaining and has_disabled_address(user)):
@@ -397,7 +401,8 @@ class UserDeletion:
         """Send a Warning event if a retained account is left in a state that may be unexpected.
 
         There are three cases. The account stays only because it was adopted, or its spec.expiresAt
-        will no longer be enforced, or it is still locked out although the spec enables it.
+        will no longer be enforced, or it is still locked out although the spec enables it. No event
+        is sent if the account is meant to be disabled or has expired.
         """
         view, user = self.cache_view(), self.entries.entry_of(resource)
         if not isinstance(user, User) or view.disabled_reason(resource, user):
@@ -434,9 +439,9 @@ class UserDeletion:
 
 
 def _was_locked_out_for_deletion(user: User) -> bool:
-    """Return whether the account's password was revoked by a deletion of its LldapUser.
+    """Return whether a deletion of the LldapUser seems to have begun to revoke the password.
 
-    Disabling an account also revokes the password, but replaces the e-mail address as well.
+    Disabling an account records the same stage, but then replaces the e-mail address as well.
     """
     record = read_record(user)
     return record is not None and record.stage is Stage.REVOKING and not has_disabled_address(user)

@@ -126,8 +126,8 @@ class UserReconciler:
         """The steps of a reconcile, in the order in which they run.
 
         Removal from groups and the lock-out of a disabled account come early, so that a later
-        failure cannot delay them. Groups are joined after the password step, so that the previous
-        holder of an adopted account cannot use the new groups.
+        failure cannot delay them. Groups are joined after the password step. If that step replaces
+        the password of an adopted account, the old password thus never gives access to new groups.
         """
         return [
             Step(self.lost_groups.plan, self.lost_groups.apply, independent=True),
@@ -217,9 +217,9 @@ class UserReconciler:
     def migrate(self, resource: Resource) -> None:
         """Remove the owner reference that an older release put on the generated Secret.
 
-        If the request fails, it is retried later and the reconcile continues. For an LldapUser that
-        is being deleted the error is raised, because Kubernetes would otherwise garbage-collect the
-        Secret.
+        If the API server denies the change, only a Warning event is sent. If a request fails in
+        another way, it is retried later and the reconcile continues. For an LldapUser that is being
+        deleted that error is raised, because Kubernetes would otherwise garbage-collect the Secret.
         """
         try:
             self.logins.generated.remove_owner_references(resource)
@@ -304,7 +304,8 @@ class UserReconciler:
         Return None if the LldapUser owns no account, or if the reconcile failed before it had
         confirmed its account.
 
-        This also copies the account's lock-out and its record of grants to the status.
+        This also copies the account's record of grants, and any lock-out that it has inherited from
+        an earlier LldapUser, to the status.
         """
         view = ctx.cache_view
         if view.subject is None or not self.owns(ctx.resource):
@@ -343,7 +344,8 @@ class UserReconciler:
     def create(self, ctx: UserContext, attributes: Mapping[str, tuple[str, ...]]) -> User:
         """Create the account in lldap, and add it to the lldap cache."""
         if deleted_in_lldap_error(ctx) and self.directory.read_named_by(ctx.resource):
-            # The deleted account exists again, for example because lldap's database was restored.
+            # An account with this name exists again, for example after lldap's database was
+            # restored.
             raise StaleObject
         desired = self.as_created(ctx)
         if former_uuid(ctx.cache_view.settings, self.directory.mirror, ctx.resource):
@@ -379,7 +381,10 @@ class UserReconciler:
             ) from error
 
     def check_before_write(self, ctx: UserContext) -> None:
-        """Raise EmailConflict if the spec sets an e-mail address that another account has."""
+        """Raise EmailConflict if the spec sets an e-mail address that another account has.
+
+        A disabled account is not checked, because it does not get the address in the spec.
+        """
         is_free = self.directory.mirror.email_owner(ctx.spec.email) in {None, ctx.lldap_name}
         if is_free and is_repeated_dry_run(ctx.resource):
             return

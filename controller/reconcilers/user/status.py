@@ -36,7 +36,10 @@ MISSING = "GroupsMissing"
 
 
 def raise_if_differences_protected(ctx: UserContext, differences: UserDifferences) -> None:
-    """Raise ProtectedAccount if the LldapUser's namespace may not make a change that is needed."""
+    """Raise ProtectedAccount if the LldapUser's namespace may not end a surplus membership.
+
+    Also raise it if a disabled account differs from the spec and the namespace may not change it.
+    """
     if differences.protected_groups:
         raise fail(
             Reason.PROTECTED_ACCOUNT,
@@ -124,7 +127,10 @@ def set_groups_ready(ctx: UserContext, differences: UserDifferences | None) -> N
 
 
 def _renamed_groups(ctx: UserContext) -> dict[str, str]:
-    """Map old name to current name for groups that were renamed after spec.groups granted them."""
+    """Map old name to current name for groups that were renamed after spec.groups granted them.
+
+    Groups in the recycle bin are left out.
+    """
     account = ctx.cache_view.account(ctx.user)
     return {
         reason.name: group.display_name

@@ -1,5 +1,7 @@
 """Keeps the operator from recreating a person's account that was deleted directly in lldap.
 
+This protection is off by default. LLDAP_RECREATE_DELETED_ACCOUNTS=false switches it on.
+
 The deletion is recorded in a *deletion note*, which is stored in an attribute of the group
 `lldap_admin`. The note therefore still applies if the LldapUser is replaced or the cluster is
 rebuilt.
@@ -38,7 +40,7 @@ def deleted_in_lldap_error(ctx: UserContext) -> ReasonedError | None:
 
 
 def report_return(ctx: UserContext) -> None:
-    """Record in `status.undoneChanges` that an account which was deleted in lldap is back.
+    """Record in `status.undoneChanges` that an account reported as DeletedInLldap is back.
 
     That happens when lldap's database is restored from a backup. The `doctor` command reports it.
     """
@@ -60,7 +62,7 @@ class DeletionNotes:
     directory: LiveDirectory
 
     def write_if_deleted(self, ctx: UserContext) -> None:
-        """Record in lldap that the person's account was deleted there, if that is the case.
+        """Record in lldap that the person's account was deleted there, if it must stay deleted.
 
         Each reconcile of such an LldapUser checks the note, so a lost note is written again.
         """
