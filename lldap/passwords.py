@@ -118,7 +118,7 @@ class AuthEndpoints(Protocol):
     ) -> dict[str, Any]:
         """POST `body` to `path`, and return the JSON object in the response, or `{}` if empty.
 
-        Any status other than 200 raises. HTTP 409 raises Conflict with lldap's error code.
+        Any status other than 200 raises. lldap's HTTP 409 raises Conflict with its error code.
         """
 
 
@@ -129,7 +129,10 @@ class Logins(Protocol):
         """Return the current login. Log in first if there is none yet."""
 
     def renew(self) -> object:
-        """Read the operator's password again, log in with it, and return the new login."""
+        """Read the operator's password again, log in with it, and return the new login.
+
+        If another thread is already logging in, wait for that login and return it instead.
+        """
 
 
 class PasswordSession(AuthEndpoints, Logins, Protocol):
@@ -150,8 +153,8 @@ def _required(name: str, value: _T | None, by_other_name: _T | None = None) -> _
 class PasswordExchange:
     """Sets and verifies passwords in the OPAQUE version that the caller chooses.
 
-    Methods raise InvalidMessage if lldap's response is not a valid OPAQUE message. Errors of the
-    session propagate. It is thread-safe.
+    `register` and `prove` raise InvalidMessage if lldap's response is not a valid OPAQUE message.
+    Errors of the session propagate. It is thread-safe.
     """
 
     def __init__(
@@ -278,8 +281,9 @@ class OwnCredentials:
 class ServerVersion:
     """Detects which version of OPAQUE lldap speaks. It is thread-safe.
 
-    It verifies the operator's own password with each version. lldap has accepted that password at
-    login, so the verification succeeds with exactly the version that lldap speaks.
+    It tries to verify the operator's own password with one version after the other. lldap has
+    accepted that password at login, so the verification normally succeeds with exactly the version
+    that lldap speaks. `find` describes the exceptions.
 
     lldap can be upgraded at any time. To know which version handled a request, detect the version
     again after that request.
@@ -346,8 +350,9 @@ class Passwords:
     """Sets and verifies the passwords of users other than the operator. It is thread-safe.
 
     Usernames are lower-cased as in lldap. Methods can raise UnsupportedServer, InvalidMessage and
-    the errors of the session. They raise PasswordNotConfirmed if lldap's OPAQUE version changes, or
-    another client changes the password, during each attempt.
+    the errors of the session. Those that use OPAQUE raise PasswordNotConfirmed if lldap's OPAQUE
+    version changes during each attempt. For `set_password`, an attempt also fails if the new
+    password cannot be verified, for example because another client has changed it again.
     """
 
     def __init__(
@@ -389,7 +394,7 @@ class Passwords:
         """Return whether the user can log in with `password`, without creating a session.
 
         The result is False for a wrong password, for a user without a password, and for a password
-        that was set with an OPAQUE version that lldap does not speak.
+        that was set with an OPAQUE version that lldap did not speak at that time.
         """
         kept = KeptKey()
 
@@ -399,10 +404,10 @@ class Passwords:
         return self._settled(username, proved)
 
     def is_misregistered(self, username: str, password: bytes) -> bool:
-        """Return whether `password` was set with an OPAQUE version that lldap does not speak.
+        """Return whether `password` was set with OPAQUE 0.7 although lldap already spoke 4.0.
 
-        The user cannot log in with such a password. The case cannot be detected on a server that
-        speaks 0.7, so the result is False there.
+        The user cannot log in with such a password. The opposite mistake, a password that was set
+        with 4.0 while lldap spoke 0.7, cannot be detected, so the result is False for it.
         """
         kept = KeptKey()
 

@@ -1,8 +1,8 @@
 """Parses lldap's GraphQL responses into the classes of `lldap.models`.
 
-Each model is built during JSON parsing, as soon as the parser has read its closing brace. This
-avoids holding a directory of 50,000 users as dicts, which would take four times the memory and,
-because of garbage collection, five times as long.
+Each user and group is built during JSON parsing, as soon as the parser has read its closing brace.
+This avoids holding a directory of 50,000 users as dicts, which would take four times the memory
+and, because of garbage collection, five times as long.
 
 A GraphQL response has its fields in the order of the query, so the sequence of keys identifies the
 type of a JSON object. An object with other keys stays a dict, and code that expects a model rejects
@@ -103,7 +103,7 @@ def read(body: bytes) -> object:
 
 
 def read_in_bulk(body: bytes) -> object:
-    """Parse the JSON `body` into models that have digests in place of long values."""
+    """Parse the JSON `body` into models that have digests in place of long attribute values."""
     return _Reader(digests=True).read(body)
 
 
@@ -293,7 +293,7 @@ class _Reader:
 
 
 def _tuples(raw: list[Any]) -> list[Any]:
-    """Check that `raw` is a list of parsed objects, which are tuples, and return it."""
+    """Check that `raw` is a list of JSON objects that were parsed into tuples, and return it."""
     if type(raw) is not list or not _TUPLE.issuperset(map(type, raw)):
         raise TypeError
     return raw

@@ -41,6 +41,8 @@ class ServerKey:
     def accepts(self, fingerprint: str) -> bool:
         """Return whether lldap accepts passwords that were set under the key with this fingerprint.
 
+        Call `refresh` first, because this method does not update `current`.
+
         After an upgrade to OPAQUE 4.0, lldap has a new key and keeps the former key for older
         passwords. Reading the former key's fingerprint may take a request, whose errors propagate.
         """

@@ -78,8 +78,8 @@ class Login:
 class Metrics(Protocol):
     """Records metrics about calls and logins to lldap.
 
-    The session calls these methods from any thread, without holding a lock. They must not block or
-    raise.
+    The session calls these methods from any thread, without holding its own lock. They must not
+    block or raise.
     """
 
     def observe_call(self, operation: str, outcome: str, seconds: float) -> None:
@@ -120,14 +120,15 @@ class _Call:
 class Session:
     """Sends requests with the operator's token, and logs in when necessary. It is thread-safe.
 
-    - The first call logs in. HTTP 401 means that lldap did not carry out the request, so the
-      request is repeated once with a newer login. A second 401 from lldap raises Forbidden.
+    - The first call that needs the token logs in. HTTP 401 means that lldap did not carry out the
+      request, so a request with the token is repeated once with a newer login, unless that is known
+      not to help (see `_is_refused`). If lldap's 401 remains, the call raises Forbidden.
     - Only one login runs at a time, and other threads wait for its result. Each login calls
       `credentials` again. A refused login is retried once if `retry_login()` returns true.
     - A read is repeated once if lldap closes a keep-alive connection without responding, or
       responds with HTTP 408. lldap does both after it has been busy for a few seconds.
-    - A call, including its logins, ends within `call_seconds`, or within the GraphQL document's
-      `min_seconds` if that is longer.
+    - A call, including its logins, has a deadline of `call_seconds`, or of the GraphQL document's
+      `min_seconds` if that is longer. In `log_out_user`, the operator's login has its own deadline.
     - `before_write(seconds)` is called right before a write is sent, with the time that the write
       may still take. If it raises, the write is not sent. A write is repeated only after a 401.
     - The operator's own account is never logged out, because lldap would then invalidate the tokens
@@ -228,7 +229,7 @@ class Session:
     ) -> dict[str, Any]:
         """POST `body` to an endpoint under /auth, and return the JSON object in the response.
 
-        An empty response gives `{}`. HTTP 409 raises Conflict with lldap's error code.
+        An empty response gives `{}`. lldap's HTTP 409 raises Conflict with its error code.
         """
         asked = Asked(path, user=body.get("username"))
         call = _Call(asked, path, orjson.dumps(body), MAX_AUTH_BYTES, write)
@@ -247,8 +248,9 @@ class Session:
         rejects the token of that login. The login and the logout count as writes, so `before_write`
         is called for both.
 
-        Raises SessionsRemain if the user needs a second factor, or if the logout has reached only
-        one of several lldap replicas.
+        Raises SessionsRemain if the user needs a second factor, or if the verification reaches
+        another lldap replica that still accepts the token. If the verification reaches the same
+        replica as the logout, other replicas go unnoticed.
         """
         own = self.login().username
         if user_key(user.username) == user_key(own):
@@ -298,8 +300,9 @@ class Session:
     def _is_refused(self, call: _Call, login: Login) -> bool:
         """Return whether logging in again cannot fix the HTTP 401 that `call` received.
 
-        That applies to an /auth endpoint if `login` already got a 401 right after it was made. A
-        401 from GraphQL always means a bad token, so a new login is worth trying.
+        That applies to an /auth endpoint if an earlier request was repeated with `login` and got a
+        401 again. lldap's GraphQL endpoint sends a 401 only for a bad token, so a new login is
+        worth trying there.
         """
         return call.path != _GRAPHQL and login.generation == self._refused_generation
 
@@ -415,7 +418,7 @@ class Session:
 
 
 def is_intercepted_401(error: Exception) -> bool:
-    """Return whether a proxy in front of lldap has responded to a request with HTTP 401."""
+    """Return whether `error` is the BadAnswer for an HTTP 401 from a proxy in front of lldap."""
     return isinstance(error, BadAnswer) and str(error) in {_INTERCEPTED_401, _INTERCEPTED_LOGIN}
 
 
