@@ -1,6 +1,7 @@
-"""Ends the access of an account or group in the recycle bin once its deletion delay is over.
+"""Ends the access of an account or group in the recycle bin once its lock-out is due.
 
-This also frees the account's e-mail address or the group's name for other objects.
+That is usually at the end of the deletion delay. The lock-out also frees the account's e-mail
+address or the group's name for other objects.
 """
 
 import secrets
@@ -206,7 +207,7 @@ class BinLockOut:
     def _write_remembered(self, entry: Entry, state: RecycleState, name: str = "") -> None:
         """Write the entry's recycle-bin state to lldap, with the memberships to restore later.
 
-        The attribute has a size limit. A Warning event names the memberships that did not fit,
+        The attribute has a size limit. A Warning event reports the memberships that did not fit,
         because a restore cannot bring them back.
         """
         stored = recycle_state(self.bin.write(entry, state, name))

@@ -1,9 +1,10 @@
 """Detects that many objects were deleted together, for example by a mistaken GitOps prune.
 
 Deletions count as together if they lie within one time window, which is as long as the deletion
-delay. The deletion times are stored on the accounts and groups in lldap, so the result is the same
-after a restart or in a rebuilt cluster. An account or group stops counting when another object
-takes it over, because that erases its deletion time.
+delay. The deletion times are stored on the accounts and groups in lldap, so they still count after
+a restart. They also count in a rebuilt cluster that keeps the cluster id or lists the old id in
+LLDAP_DEAD_CLUSTERS. An account or group stops counting when another object takes it over, because
+that erases its deletion time.
 """
 
 import datetime

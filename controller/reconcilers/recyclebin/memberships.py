@@ -2,9 +2,9 @@
 
 Only memberships that no manifest would bring back are stored, such as those from lldap's web UI.
 
-An account and its group may both be in the recycle bin. The membership is then stored on both,
-regardless of which is locked out first. It is added back when the second of the two is restored.
-This module does no I/O.
+An account and its group may both be locked out in the recycle bin. Such a membership is then stored
+on both, regardless of which was locked out first. It is not added back until the second of the two
+is restored. This module does no I/O.
 """
 
 from collections.abc import Iterator
@@ -68,7 +68,7 @@ def plan_return(view: CacheView, entry: Entry, state: RecycleState) -> Returning
         grants = account.record.grants_for(group)
         if is_retained and not any(not owner or allows(owner, r.namespace) for r in grants):
             # The grant of this retained member is gone, or the group no longer allows its
-            # namespace. The membership would have ended even without the deletion.
+            # namespace. The membership would normally have ended even without the deletion.
             continue
         is_paused = account.owner is not None and account.active_owner is None
         if is_retained and is_paused and all(each.source is Source.GROUPS for each in grants):
@@ -86,8 +86,8 @@ def _remembered_pairs(
 ) -> Iterator[tuple[User, Group, bool]]:
     """Yield the account, the group and `is_retained` for each membership stored on the entry.
 
-    A membership is skipped if its other side (the group or the account) no longer exists, or is
-    itself locked out in the recycle bin.
+    A membership is skipped if its other side no longer exists, or is an emptied group or a
+    locked-out account in the recycle bin.
     """
     if isinstance(entry, User):
         for each in sorted(state.memberships, key=lambda each: each.group_id):

@@ -122,7 +122,8 @@ class RecycleBin:
     def entries(self) -> list[Entry]:
         """Return the accounts and groups in this operator's recycle bin, from the lldap cache.
 
-        This includes entries that have lost their recycle-bin attribute and need it written again.
+        This includes entries that this process saw there earlier, and whose lost recycle-bin
+        attribute must be written again.
         """
         mirror = self.directory.mirror
         schema = mirror.schema()
@@ -144,7 +145,8 @@ class RecycleBin:
     def state_of(self, entry: Entry) -> RecycleState | None:
         """Return the entry's state, or None if the entry is not in this operator's recycle bin.
 
-        If the attribute is missing in lldap, fall back to the last state that this process saw.
+        If the attribute is missing in lldap, fall back to the last state that this process saw,
+        unless a changed owner attribute shows that the entry has left the recycle bin.
         """
         if (state := recycle_state(entry)) is None:
             return self._remembered(entry)
@@ -160,8 +162,8 @@ class RecycleBin:
         if owner_attr is None:
             # The owner attribute is gone. A person who can still log in may have removed it from
             # their own account, so that account stays in the recycle bin unless it was retained.
-            # A group or locked-out account leaves the recycle bin, because only an admin or the
-            # `release` command can have removed its owner attribute.
+            # A group or locked-out account leaves the recycle bin, because its owner attribute was
+            # most likely removed by an admin or by the `release` command.
             is_open = isinstance(entry, User) and not is_password_revoked(entry)
             return seen.state if is_open and not is_retained(entry) else None
         return seen.state if owner_attr == seen.state.owner_attr else None
@@ -180,7 +182,10 @@ class RecycleBin:
         return [each.state for each in list(self._seen.values())]
 
     def holds(self, entry: Entry) -> bool:
-        """Return whether the entry was seen in the recycle bin and no restore has begun since."""
+        """Return whether the entry was seen in the recycle bin and has not been forgotten since.
+
+        A restore calls `forget` before it adds any membership back.
+        """
         return _key(entry) in self._seen
 
     def was_overdue(self, entry: Entry) -> bool:
@@ -238,7 +243,8 @@ class RecycleBin:
         """Enqueue the entries in the recycle bin whose objects were deleted at about the same time.
 
         This deletion may have reached the mass-deletion threshold, or left one of those entries as
-        the last admin. Their deletions must then be held too.
+        the last admin. Their deletions must then be held too. The search stops after twice the
+        threshold for each kind, and entries that are already held are not enqueued.
         """
         if (moment := self.counted_at(resource)) is None:
             return

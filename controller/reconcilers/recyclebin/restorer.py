@@ -34,8 +34,9 @@ MAX_LOST_GROUPS = 1000
 class Restorer:
     """Restores a group's name, and the memberships that were stored when an entry was locked out.
 
-    The ordinary steps of a reconcile then set the account's e-mail address and password, and add
-    the memberships that manifests declare. The caller must hold the lock of the account or group.
+    The ordinary steps of a reconcile then set the account's e-mail address and any password, and
+    add the memberships that manifests declare. The caller must hold the lock of the account or
+    group.
     """
 
     cache_view: Callable[[], CacheView]

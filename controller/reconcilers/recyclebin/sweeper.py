@@ -255,7 +255,10 @@ class BinSweeper:
         return self._wait_for_turn(entry, state, facts) or self._act(entry, state, facts)
 
     def _delete_secret(self, entry: Entry, state: RecycleState) -> None:
-        """Delete the generated password Secret, unless an LldapUser may restore the account."""
+        """Delete the generated password Secret, unless an LldapUser may restore the account.
+
+        A Secret in a namespace that the operator does not watch is left alone.
+        """
         is_ours = state.secret and self.settings.watches(state.owner_attr.namespace)
         if is_ours and not self.candidates.has_cached(entry, state, for_deletion=False):
             self.generated.delete(deleted_object(entry, state))
@@ -288,7 +291,8 @@ def _exempt_adopted_admin(view: CacheView, entry: Entry, state: RecycleState) ->
     Deleting that namespace must not lock out the admins that its LldapUsers had adopted, because an
     admin is needed to repair the damage. The operator recreates the LldapGroup of lldap_admin
     whenever it can, so a missing LldapGroup shows that the namespace is gone. The protection lasts
-    a minute after that object is recreated, so that the LldapUsers can be applied again.
+    a minute after that object is recreated, so that the LldapUsers can be applied again. It does
+    not cover admins whose LldapUsers were in other namespaces.
     """
     owner_attr, admins = state.owner_attr, view.mirror.group_by_name(LLDAP_ADMIN)
     is_admin = isinstance(entry, User) and admins and view.mirror.member(entry.id, admins.id)

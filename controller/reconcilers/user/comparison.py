@@ -32,7 +32,10 @@ class UserDifferences:
     protected_groups: list[str]
     """The surplus groups from which the LldapUser's namespace may no longer remove the account."""
     missing_groups: dict[str, Cause]
-    """The groups in spec.groups that were not granted, with the cause. They do not block Ready."""
+    """The groups in spec.groups that were not granted, with the cause. They do not block Ready.
+
+    It is empty for a disabled account.
+    """
 
     @property
     def not_ready(self) -> list[str]:
