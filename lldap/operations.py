@@ -78,7 +78,7 @@ class Client:
     # Queries
 
     def read_directory(self, known: Iterable[str] = ()) -> Directory:
-        """Read all users and groups with their attribute values, and the schema.
+        """Read all users and groups, with digests for long attribute values, and the schema.
 
         One request is usually enough for a small directory. More are sent, for example, if there
         are many photos or very many users, for the first read with `ids_first`, or if lldap may
@@ -95,6 +95,10 @@ class Client:
         Such an account is downloaded in full if its names, e-mail address, uuid or groups have
         changed. It is also downloaded after a password change, if lldap can filter by the date of
         the password. On PostgreSQL, for example, lldap cannot.
+
+        `cached` is used only for accounts whose photo an earlier bulk read has seen. All photos are
+        downloaded if the read has to start from a list of the user ids, for example after a
+        response that was too large.
         """
         return self._bulk.directory({user_key(user) for user in known}, cached)
 
@@ -112,9 +116,11 @@ class Client:
     ) -> dict[str, AccountState]:
         """Read the `AccountState` of each user that exists, keyed by the id as lldap stores it.
 
-        This takes about one request for every 10,000 users or 6 MiB of photos. If `cached` is
-        given, the photo of an unchanged account is not downloaded, except in the case that
-        `needs_photo_for_state` reports.
+        Without `cached`, this takes about one request for every 10,000 users or 6 MiB of photos.
+
+        With `cached`, accounts whose photo an earlier bulk read has seen are checked in batches of
+        up to 100. The photo of such an account is not downloaded if the account matches `cached`,
+        except in the case that `needs_photo_for_state` reports.
         """
         found = self._bulk.users_with_dates({user_key(user) for user in user_ids}, cached)
         return {
@@ -125,9 +131,11 @@ class Client:
         }
 
     def needs_photo_for_state(self, user: User) -> bool:
-        """Return whether every call of `account_states` has to download this user's photo.
+        """Return whether `account_states` has to download this user's photo even if it is cached.
 
-        That happens if lldap cannot filter by the date of the password, as on PostgreSQL.
+        That happens if lldap reports the date of the password but cannot filter by it, as on
+        PostgreSQL. The result can also be True if the account was deleted, or its password was
+        changed, after `user` was read.
         """
         return self._bulk.needs_photo_for_date(user)
 
@@ -168,7 +176,10 @@ class Client:
             return self._call(documents.USER, _user_id(user_id), read, user=user_id)
 
     def find_user_by_email(self, email: str) -> str | None:
-        """Return the id of the user with that e-mail in any letter case, or None."""
+        """Return the id of the user with that e-mail in any letter case, or None.
+
+        MariaDB also ignores accents when it compares the addresses.
+        """
         filters = {"eq": {"field": "email", "value": email}}
         found = self._call(documents.USER_IDS, {"filters": filters}, responses.ids)
         return next(iter(found), None)
@@ -207,7 +218,8 @@ class Client:
                 return self._call(documents.OBJECT_CLASSES, {}, responses.object_classes)
             except Unsupported:
                 # The flag can stay set after an upgrade, because later versions of lldap also
-                # support the older query.
+                # support the older query. The result then lacks `groupOfNames`, which is built in
+                # since 0.6.2.
                 self._is_before_0_6_2 = True
         return self._call(documents.EXTRA_OBJECT_CLASSES, {}, responses.object_classes_before_0_6_2)
 
@@ -253,7 +265,10 @@ class Client:
         """Update an account. Fields that are None stay unchanged.
 
         lldap removes `first_name` or `last_name` if it is empty. Since 0.6.2, it also removes an
-        attribute in `insert` whose value is `[""]`. Raises NotFound if there is no such user.
+        attribute in `insert`, other than `mail`, whose value is `[""]`.
+
+        Raises NotFound if there is no such user. Before 0.6.3, the error may be Unclassified
+        instead, unless the update sets the e-mail address or the display name.
         """
         user = {
             "id": user_id,
@@ -295,7 +310,8 @@ class Client:
     ) -> None:
         """Update a group's attributes, and rename the group unless `display_name` is None.
 
-        Raises NotFound if there is no such group.
+        Raises NotFound if there is no such group. Before 0.6.3, the error may be Unclassified
+        instead, unless the update renames the group.
         """
         group = {
             "id": group_id,
@@ -327,8 +343,11 @@ class Client:
     def add_attribute(self, target: Target, attribute: AttributeSchema) -> None:
         """Add an attribute to lldap's user or group schema.
 
-        Raises UniqueViolation if a custom attribute with this name exists, even with a different
-        type. lldap accepts the names of most built-in attributes, such as `mail`.
+        Raises UniqueViolation if that schema has a custom attribute with this name, even with a
+        different type. lldap accepts the names of most built-in attributes, such as `mail`.
+
+        Builds of lldap after 0.6.3 first check the other schema. If it has this name with a
+        different type, the error is Unclassified.
         """
         variables = {
             "name": attribute.name,

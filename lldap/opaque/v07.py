@@ -67,8 +67,8 @@ class ClientV07:
     """The client side of OPAQUE 0.7. It is thread-safe.
 
     `random(n)` must return n cryptographically secure random bytes. `stretch` is the slow password
-    hash, normally `Argon2`. A password has at most 65,535 bytes. `kept` caches the result of
-    `stretch`, so that later verifications of the same password are cheap.
+    hash, normally `Argon2`. A password has at most 65,535 bytes. `kept` caches the key that is
+    derived with `stretch`, so that later verifications of the same password are cheap.
     """
 
     version = Version.V0_7

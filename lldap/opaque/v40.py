@@ -72,8 +72,8 @@ class ProofV40(_Exchange):
 
         Raises InvalidMessage if `response` is malformed.
         """
-        # Validate the response first, because the library raises the same ValueError for a
-        # malformed message as for a wrong password.
+        # Validate the response first, because the library raises ValueError both for a malformed
+        # message and for a wrong password.
         messages.read_credential_response(response, self.request)
         try:
             _opaque_ke().client_login_finish(self._password, self._state, response)
