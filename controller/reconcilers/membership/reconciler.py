@@ -141,7 +141,7 @@ class MembershipReconciler:
         if not _is_granted(view, resource, user, group):
             plan = plan_access(view, user, [group, *_groups(view, resource)])
             if plan:
-                # Changes are still due, so lldap or an object changed during this reconcile.
+                # Changes are still due, for example because lldap or an object has just changed.
                 raise StaleObject
             raise fail(
                 Reason.DEPENDENCY_NOT_READY, _why_not_granted(resource, plan, group, view.settings)
@@ -241,8 +241,9 @@ class MembershipReconciler:
     def plan_deletion(self, resource: Resource) -> list[Change]:
         """Return the changes that deleting this LldapMembership would cause, for a dry run.
 
-        They name the groups that the user would leave, and the groups in which the user would stay
-        because of another grant.
+        They name the groups that the user would leave. Without deletionPolicy Retain, they also
+        name the groups in which the user would stay because of another grant. The list is empty for
+        a generated LldapMembership.
         """
         view = self._preview_admission(self.cache_view().of(resource), resource)
         plan = None if is_generated(resource) else _plan(view, resource)
@@ -254,8 +255,8 @@ class MembershipReconciler:
     def finalize(self, resource: Resource) -> None:
         """Remove the user from the group, because the LldapMembership is being deleted.
 
-        The user can stay in the group, for example if another object asks for the membership.
-        deletionPolicy Retain also keeps the user there, unless the LldapMembership has expired.
+        The user can stay in the group, for example if another object asks for the membership, or if
+        the LldapMembership has deletionPolicy Retain and has not expired.
         """
         if self.deletion_effect(resource) is Effect.BOOKKEEPING:
             self._apply(resource)
@@ -315,11 +316,11 @@ def _label(resource: Resource) -> str:
 
 
 def _granted_by_user(view: CacheView, resource: Resource) -> Edge | None:
-    """Return the user and group ids if the LldapUser has already applied this membership.
+    """Return the user and group ids if the LldapMembership needs nothing but a status update.
 
     That is the usual case for a generated LldapMembership, because the LldapUser's reconcile
-    records the grant and adds the member. The caller then only has to update the status. None
-    means that the caller must plan and apply the membership itself.
+    records the grant and adds the member. In other cases, or if a full reconcile was requested,
+    the result is None. The caller must then plan and apply the membership itself.
     """
     user, name = view.mirror.user(user_id_of(resource)), group_name_of(resource)
     group = view.mirror.group_by_name(name)
@@ -388,10 +389,10 @@ def _decisions(view: CacheView, resource: Resource) -> list[Decision]:
 
 
 def _user_taking_over(view: CacheView, resource: Resource) -> Resource | None:
-    """Return the LldapUser whose spec.groups takes over from this LldapMembership, or None.
+    """Return the LldapUser whose spec.groups waits to take over from this LldapMembership, or None.
 
-    This applies when an explicit LldapMembership is deleted or has expired, and spec.groups names
-    the same group. The API server must then admit a generated LldapMembership for that group.
+    This can happen when an explicit LldapMembership is deleted or has expired, and spec.groups
+    names the same group. The name waits until the API server admits a generated LldapMembership.
     """
     if is_generated(resource) or not (resource.deleting or has_expired(resource, view.now)):
         return None
@@ -420,8 +421,8 @@ def _resolves(view: CacheView, resource: Resource) -> bool:
 def _resolve_if_first(view: CacheView, resource: Resource) -> tuple[User, Group]:
     """Return the account and the group that the LldapMembership names.
 
-    If either cannot be found, set the Pending condition and raise DependencyNotReady. Raise
-    Conflict if another explicit LldapMembership for the same user and group takes precedence.
+    Raise the errors of `resolve`, and set the Pending condition if the error is DependencyNotReady.
+    Raise Conflict if another explicit LldapMembership for the same user and group takes precedence.
     """
     try:
         user, group = resolve(view, resource, resource.spec["userName"], group_name_of(resource))

@@ -106,7 +106,10 @@ def _owned_group(view: CacheView, group: Group | None) -> dict[GroupCandidate, G
 def _shared_user(
     view: CacheView, reference: MembershipReference, user: User | None
 ) -> dict[UserCandidate, User]:
-    """Return an unmanaged account as a candidate, if LLDAP_ALLOW_UNMANAGED_REFERENCES is set."""
+    """Return the account as a candidate if no object manages it and any namespace may refer to it.
+
+    That requires LLDAP_ALLOW_UNMANAGED_REFERENCES.
+    """
     if user is None or view.owner(user) is not None or not view.is_open_to_all(user):
         return {}
     return {UserCandidate(reference.namespace, reference.instance, user.id): user}
@@ -117,7 +120,7 @@ def _shared_group(
 ) -> dict[GroupCandidate, Group]:
     """Return the group as a candidate if it is shared with the membership's namespace.
 
-    A group is shared by spec.allowedNamespaces of its LldapGroup, or by
+    A group can be shared by spec.allowedNamespaces of its LldapGroup, or by
     LLDAP_ALLOW_UNMANAGED_REFERENCES if no object manages it.
     """
     if group is None or not view.may_join(reference.namespace, group):
@@ -212,7 +215,7 @@ def _nearest_group(view: CacheView, namespace: str, name: str) -> str | None:
     """Return the group name that is most similar to `name`, or None if no name is similar.
 
     Groups that another namespace owns and does not share are skipped, so that their names do not
-    leak into this namespace's status messages.
+    leak into this namespace's status messages. lldap's built-in groups may still be suggested.
     """
     groups = {name_of(each): each for each in view.mirror.groups()}
     for key in difflib.get_close_matches(group_key(name), groups, n=_COMPARED):

@@ -1,7 +1,7 @@
 """Writes the fields of an LldapMembership's status that identify its membership in lldap.
 
 If the account's record of grants (the attribute kubernetes-grants) is lost, the operator rebuilds
-the LldapMembership's grant from these fields.
+the LldapMembership's grant from these fields, provided that they have a valid signature.
 """
 
 from controller.access.cacheview import CacheView
@@ -12,7 +12,7 @@ from lldap import Group, User
 
 
 def record_who_added(view: CacheView, resource: Resource, user: User, group: Group) -> None:
-    """Set status.addedByOperator, which is false if the user was already in the group."""
+    """Set status.addedByOperator to whether the member counts as added by the operator."""
     # Only an explicit LldapMembership needs the field. The LldapUser's status has a backup of the
     # grants from spec.groups, but omits explicit LldapMemberships in the group's own namespace.
     if not is_generated(resource):

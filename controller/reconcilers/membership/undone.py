@@ -1,7 +1,7 @@
 """Reports when the operator reverts a change of group members that a person made in lldap.
 
-The report goes to status.undoneChanges of the LldapUser or LldapGroup. Members that are added or
-removed because a manifest changed are not reported.
+The report goes to status.undoneChanges of the LldapUser or LldapGroup. An ordinary change, such as
+adding a name to spec.groups or removing it, is not reported.
 """
 
 from controller.access.cacheview import Account, CacheView
@@ -38,7 +38,11 @@ def note_added_again(
 
 
 def note_removed_again(undone: UndoneChanges, account: Account, decision: Decision) -> None:
-    """Report an undone change if the member that was just removed had been added in lldap."""
+    """Report an undone change if the removal of this member seems to revert an edit in lldap.
+
+    That is assumed only for a member without a grant. The removal must also be due to exactMembers,
+    or follow an earlier lock-out or expiry.
+    """
     source, group = decision.source, decision.group
     if source is None or account.record.grants_for(group):
         return

@@ -178,7 +178,8 @@ class MembershipWriter:
     ) -> None:
         """Remove the account from the groups that it must leave, then add it to new groups.
 
-        A failed removal does not prevent the additions. The first error is raised at the end.
+        A failed removal does not prevent the additions, and the first error is raised at the end.
+        But an error that makes all of lldap unusable, or an unexpected error, is raised at once.
         """
         failures, plan = Failures(), plan_access(view, user, groups, overdue=overdue)
         if changes := [c for c in plan_leaves(plan) if not _is_left_to_user(view, plan, c)]:
@@ -321,7 +322,7 @@ class MembershipWriter:
         with self.directory.locks.hold([group_lock(group.id)]):
             now = mirror.group(group.id)
             if now is None or (now.uuid, now.display_name) != (group.uuid, group.display_name):
-                # The group was renamed or deleted while this worker waited for the group's lock.
+                # The group was renamed or deleted after this change was planned.
                 raise StaleObject
             self._add_member_locked(view, user, group)
         drift.repaired()

@@ -1,6 +1,7 @@
 """Finds the LldapUsers and LldapGroups that may restore an account or group in the recycle bin.
 
-While such an object exists, the entry's lock-out does not begin and the entry is not deleted.
+The sweeper looks for such an object before it begins the entry's lock-out, and again before it
+deletes the entry. If it finds one, that step waits.
 """
 
 from dataclasses import dataclass

@@ -14,7 +14,10 @@ class Action(enum.Enum):
     RECORD = enum.auto()
     """Write the entry's state to lldap again, because it is missing or names another cluster."""
     HOLD = enum.auto()
-    """Put the lock-out and the final deletion on hold until an admin confirms the deletion."""
+    """Put the lock-out and the final deletion on hold until an admin confirms the deletion.
+
+    The hold also ends when the account reaches its spec.expiresAt.
+    """
     CONFIRM = enum.auto()
     """Release a held deletion, because spec.expiresAt has passed or the lock-out has begun."""
     LOCK_OUT = enum.auto()
@@ -36,12 +39,15 @@ class BinFacts:
     is_recorded: bool = True
     """Whether lldap has the entry's recycle-bin attribute, with an owner in this cluster."""
     is_past_delay: bool = False
-    """Whether the lock-out has begun, after the deletion delay or earlier at spec.expiresAt."""
+    """Whether the lock-out has begun. It can begin before the deletion delay is over.
+
+    For example, the account may reach its spec.expiresAt first.
+    """
     seconds_left: float = 0.0
     """The seconds until the lock-out or, once the lock-out has begun, until the final deletion."""
     is_held: bool = False
     needs_confirmation: bool = False
-    """Whether the deletion must be held, because it is one of many or affects the last admin."""
+    """Whether a hold must begin, because the deletion is one of many or affects the last admin."""
     gives_access: bool = True
     has_leftovers: bool = False
     has_candidate: bool = False
