@@ -1,4 +1,4 @@
-"""Finds the LldapUser and the LldapGroup that an LldapMembership names, without any I/O.
+"""Finds the account and the group that an LldapMembership names, without any I/O.
 
 A candidate matches if it has the same namespace, operator instance and name. Names are normalized
 as in lldap before they are compared. The caller, `membership/resolver.py`, builds the candidates
@@ -24,7 +24,7 @@ class MembershipReference:
 
 @dataclass(frozen=True, slots=True)
 class UserCandidate:
-    """An LldapUser that the user name in an LldapMembership may refer to."""
+    """An account that LldapMemberships of this namespace and operator instance may refer to."""
 
     namespace: str
     instance: str
@@ -33,7 +33,7 @@ class UserCandidate:
 
 @dataclass(frozen=True, slots=True)
 class GroupCandidate:
-    """An LldapGroup that the group name in an LldapMembership may refer to."""
+    """A group that LldapMemberships of this namespace and operator instance may refer to."""
 
     namespace: str
     instance: str
@@ -41,15 +41,15 @@ class GroupCandidate:
 
 
 class MembershipValidationError(Exception):
-    """The user name or the group name in an LldapMembership matches no object."""
+    """The user name or the group name in an LldapMembership matches no candidate."""
 
 
 class UserNotFound(MembershipValidationError):  # noqa: N818 - also the reason of a condition
-    """No LldapUser matches the user name in the LldapMembership."""
+    """No candidate matches the user name in the LldapMembership."""
 
 
 class GroupNotFound(MembershipValidationError):  # noqa: N818 - also the reason of a condition
-    """No LldapGroup matches the group name in the LldapMembership."""
+    """No candidate matches the group name in the LldapMembership."""
 
 
 def validate_membership_references(

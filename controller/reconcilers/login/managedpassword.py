@@ -65,7 +65,7 @@ class ManagedPasswords:
             if is_drift and not (facts.has_dates and facts.has_date(facts.stored.date)):
                 ctx.drift.undid(UndoneType.PASSWORD_SET)
         if was_waiting and ctx.user.email != ctx.spec.email:
-            # The adopted account still has its previous holder's e-mail address, so that person
+            # An adopted account may still have its previous holder's e-mail address, so that person
             # could use "Forgot password". Do not record the new password yet, because that would
             # let the account join groups.
             return None
@@ -90,7 +90,7 @@ class ManagedPasswords:
     def _enqueue_waiting(self, ctx: LoginContext) -> None:
         """Enqueue the LldapMemberships and LldapGroups that may be waiting to add the account.
 
-        An adopted account is not added to groups until its password has been replaced.
+        An adopted account is not added to groups until the Secret's password is set or verified.
         """
         for each in self.cache.memberships_of_user(ctx.lldap_name):
             self.queues.add(each.kind, each.key, PRIORITY_CHANGED, overtake=False)

@@ -21,14 +21,15 @@ from controller.reconcilers.login.generatedsecrets import GeneratedSecrets
 from lldap import User
 
 # The number of the first full read of lldap after the operator starts. That read does not count as
-# a resync, because otherwise each restart would verify all passwords at once.
+# a resync. Otherwise, with lldap before 0.6.3, each restart would verify all passwords at once.
 _FIRST_READ = 1
 
 
 def is_new_spec(resource: Resource) -> bool:
-    """Return whether no reconcile has acted on this generation of the object yet.
+    """Return whether this generation of the object counts as not reconciled yet.
 
-    A dry run sets status.observedGeneration without acting, so it does not count.
+    A dry run sets status.observedGeneration without acting. So the result is always True while the
+    Ready condition has the reason DryRun.
     """
     was_dry_run = ready_of(resource.recorded).get("reason") == Reason.DRY_RUN
     return was_dry_run or resource.recorded.get("observedGeneration") != resource.generation

@@ -36,7 +36,7 @@ from lldap import Mirror, User
 from lldap.passwords import PasswordRejected, Passwords, check_password, password_warnings
 
 # The delay in seconds before a password is verified again. It must be at least one second, and has
-# a margin because timers can fire early.
+# a small margin.
 SECOND = 1.1
 
 
@@ -44,7 +44,7 @@ SECOND = 1.1
 class SecretPassword:
     """A password that was just read from a Secret, with its digest and the Secret's version.
 
-    Do not cache or log the value.
+    Do not cache or log the value. `SecretPasswords.works` needs no version, and leaves it empty.
     """
 
     value: bytes
@@ -211,8 +211,8 @@ class SecretPasswords:
     def check_key(self, ctx: LoginContext) -> bool:
         """Return whether lldap still accepts the private key under which the password was set.
 
-        Call this after a failed verification. If the key has changed, this also records the change
-        and sends a Warning.
+        Call this after a failed verification. It also records a change of the key. If lldap no
+        longer accepts the former key, a Warning is sent unless that was already recorded.
         """
         self.directory.server_key.refresh()
         facts = self.observer.facts(ctx)

@@ -24,8 +24,8 @@ from controller.ownership.formerowner import former_owner, was_of_namespace
 from controller.process.clock import Clock
 from controller.reconcilers.common.locks import KeyedLocks
 
-# A list of a namespace's LldapMemberships is reused for this long, so that an edit that removes
-# many members does not cause one list request for each member.
+# A list of a namespace's LldapMemberships is reused for up to this long, so that an edit that
+# removes many members does not cause one list request for each member.
 LIST_SECONDS = 30.0
 
 # For removals with these causes, the LldapMemberships are not listed from the API server. A new
@@ -66,7 +66,7 @@ class Confirmation:
     def confirm(self, view: CacheView, account: Account, decision: Decision) -> bool:
         """Return whether the account may now be removed from the decision's group.
 
-        The result is False if an LldapMembership was deleted while the operator is being
+        The result is False only if an LldapMembership was deleted and the operator is being
         uninstalled. Raise StaleObject if the decision is based on outdated objects. The requests to
         the API server can also raise ReasonedError and the errors of the REST client.
         """
@@ -110,7 +110,8 @@ class Confirmation:
         """Raise StaleObject if a recreated object is about to take this account or group back.
 
         That LldapUser or LldapGroup may ask for the membership, so the removal waits for the
-        object's first reconcile.
+        object's first reconcile. That wait normally ends a minute after the object's creation at
+        the latest. The removal does not wait for an object that is paused or in dry-run.
         """
         if view.owner(entry) is not None:
             return
@@ -123,7 +124,7 @@ class Confirmation:
                 raise StaleObject
 
     def _raise_if_unseen(self, namespace: str, pair_key: str, edited: list[Resource]) -> None:
-        """Raise StaleObject if the informer cache lacks an LldapMembership for the user and group.
+        """Raise StaleObject if the informer cache lacks an explicit LldapMembership for the member.
 
         Each kind has its own watch. So an LldapMembership that was applied before the edit of an
         LldapUser or LldapGroup may reach the cache after that edit. An earlier list of

@@ -2,9 +2,9 @@
 
 An LldapMembership cannot add an account whose LldapUser is in another namespace, and normally not
 an account without an LldapUser either. But an LldapMembership in the LldapGroup's namespace does
-stop exactMembers from removing that account. The account's record of grants has no entry for such
-an LldapMembership. So the group's uuid is stored in the status, and the member stays protected when
-the group is renamed.
+stop exactMembers from removing that account. The account's record of grants usually has no entry
+for such an LldapMembership. So the group's uuid is stored in the status, and the member stays
+protected when the group is renamed.
 """
 
 from controller.access.cacheview import CacheView
@@ -22,7 +22,7 @@ def record_exempted_group(view: CacheView, membership: Resource) -> None:
     """Set status.groupUuid to the group in which the object protects a member from exactMembers.
 
     Clear the field if there is no such group. A status that already identifies both a user and a
-    group is left unchanged.
+    group is left unchanged. spec.expiresAt is not checked here.
     """
     if Edge.recorded(membership.status) is not None:
         return

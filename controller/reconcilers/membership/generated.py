@@ -1,8 +1,8 @@
 """Maintains a generated LldapMembership for each name in an LldapUser's spec.groups.
 
 The user joins the group only after the API server has admitted that object. So admission policies
-for LldapMemberships also apply to spec.groups. No object is generated for a group if a person has
-applied an active LldapMembership for the same user and group.
+for LldapMemberships also apply to spec.groups. No object is generated for a group if the
+LldapUser's namespace has an active, explicit LldapMembership for the same user and group.
 """
 
 from collections.abc import Sequence
@@ -32,7 +32,7 @@ from informers import StatusError, StatusKind
 from lldap.names import group_key
 
 # This is the retry delay when another object has the name that a generated LldapMembership needs.
-# No watch event enqueues the LldapUser when that name becomes free.
+# A watch event does not always enqueue the LldapUser when that name becomes free.
 _NAME_TAKEN_SECONDS = 10.0
 
 
@@ -40,7 +40,8 @@ def _survey(view: CacheView, user: Resource) -> tuple[dict[str, str], list[Resou
     """Return the generated LldapMemberships that the LldapUser needs, and those that it has.
 
     The first result maps the name of each needed object to the name of its group. No object is
-    needed for a group if a person has applied an active LldapMembership for that user and group.
+    needed for a group if the LldapUser's namespace has an active, explicit LldapMembership for that
+    user and group.
     """
     groups, generated = named_groups(user), []
     for each in view.cache.memberships_of_user(lldap_name_of(user)):
