@@ -27,13 +27,13 @@ class Variable:
     meaning: str
     """The description of the variable in `--help` and in the docs."""
     default: str | None = None
-    """The text to parse if the variable is not set. With None, the value is then None too.
+    """The text to parse if an optional variable is not set. With None, the value is then None too.
 
     The text may refer to earlier fields of `Config` in braces, such as "{pod_namespace}". A default
     from `detect`, such as the Pod's namespace, takes precedence over this field.
     """
     shown: str = ""
-    """The text that `--help` and the docs show as the default. If empty, they show `default`."""
+    """The text that `--help` and the docs show in place of `default`, unless it is empty."""
     required: bool = False
     secret: bool = False
     """Whether the value is a secret, which is refused as a flag and left out of `repr(config)`."""
@@ -340,7 +340,7 @@ class Config:
         There can be two, because a trailing newline or space may or may not belong to the password.
         The password file is read again on each call, so a rotated Secret needs no restart.
 
-        Raises CredentialsError if the file cannot be read, or is empty.
+        Raises CredentialsError if the file cannot be read, or holds no usable password.
         """
         if self.lldap_admin_password_file is None:
             return values.password_readings(self.lldap_admin_password or "")

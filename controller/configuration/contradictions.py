@@ -19,9 +19,9 @@ RETRY_FACTOR: Final = 1.2
 The leader then has time to retry a failed renewal of its Lease before the deadline.
 """
 
-# An environment variable counts as misspelt if its name has at least this difflib similarity to a
-# known name. 0.9 catches one wrong or missing letter in a name of ten or more. A lower value could
-# also match lldap's own variables, and those that Kubernetes sets for a Service named lldap.
+# The difflib similarity to a known name that an unknown `LLDAP_*` name needs to count as misspelt.
+# 0.9 catches one wrong or missing letter in a name of ten or more. A lower value could also match
+# lldap's own variables, and those that Kubernetes sets for a Service named lldap.
 _MISSPELT: Final = 0.9
 
 
@@ -168,6 +168,8 @@ def misspellings(
 
     Yield the intended name and a mistake for each. An unnoticed typo can be dangerous. With
     `LLDAP_ADOPTON=Never`, for example, objects could still adopt existing accounts.
+
+    Names that end in `_PORT` are skipped. Kubernetes sets such variables for Services.
     """
     for name in environ:
         if name.startswith("LLDAP_") and name not in known and not name.endswith("_PORT"):

@@ -144,7 +144,8 @@ def password_readings(text: str) -> tuple[str, ...]:
     """Return the one or two passwords that `text` may stand for, the likelier first.
 
     The first candidate is the text without trailing newlines and without a byte order mark, which
-    `echo` and Windows tools add. lldap also drops trailing newlines from its own password setting.
+    `echo` and Windows tools add. lldap usually drops trailing newlines from its own password
+    setting too.
 
     The second candidate is the unchanged text, because the account's password may have been set
     from exactly these bytes. If the text has neither a trailing newline nor a byte order mark, the

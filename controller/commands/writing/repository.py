@@ -53,9 +53,9 @@ class Repository:
     def find_beside(self, name: str) -> Path | None:
         """Return a file with this name from the repository, such as from a sibling output folder.
 
-        Files that are nested more deeply than this folder's own manifests are ignored.
+        Files that are nested more deeply than a new manifest in this folder are ignored.
         """
-        # Manifests are three levels below their output folder, at NAMESPACE/KIND/NAME.yaml.
+        # New manifests are three levels below their output folder, at NAMESPACE/KIND/NAME.yaml.
         depth = len(self._folder.parts) + 3
         return next((e for e in self._files if e.name == name and len(e.parts) <= depth), None)
 
@@ -101,7 +101,10 @@ class Repository:
 
     @cached_property
     def kustomizations(self) -> Kustomizations:
-        """All kustomizations in the repository, since any overlay may include the output folder."""
+        """The kustomizations across the repository, since any overlay may include the folder.
+
+        The search skips hidden paths and symbolic links, and stops after MAX_SEARCHED_FILES files.
+        """
         found = Kustomizations(lambda _: ())
         for file in self._files:
             with suppress(UnreadableError):

@@ -1,7 +1,7 @@
 """Decides whether a command may edit an object's manifest file.
 
-The file must be readable, writable and unencrypted. It must also be the object's only source,
-because a Kustomize patch or a second copy of the object could override the edit.
+The file must be readable, writable and unencrypted. It must also be the only source of the object's
+spec, because a Kustomize patch or a second copy of the object could override the edit.
 """
 
 import os
@@ -30,8 +30,8 @@ def describe_other_sources(
 ) -> str | None:
     """Return a message that lists other files that may also set the object's `field`, or None.
 
-    Such a file is a Kustomize patch, a second copy of the object, or an encrypted manifest with the
-    same kind and name.
+    Such a file has a Kustomize patch, replacement or transformer, a second copy of the object, or
+    an encrypted manifest with the same kind and name.
     """
     assert existing.repository, "a written object lies in a folder"
     path, builds = written.file.path, existing.repository.kustomizations
@@ -56,8 +56,8 @@ def describe_other_sources(
 def _may_replace(copy: ExistingManifest, written: ExistingManifest, builds: Kustomizations) -> bool:
     """Return whether applying `copy` could overwrite the object that `written` declares.
 
-    It cannot if both are the same file reached through a symbolic link. It also cannot if they are
-    in different namespaces and no kustomization overrides the namespace.
+    It cannot if both are the same manifest, reached through a symbolic link. It also cannot if they
+    are in different namespaces and no kustomization overrides the namespace.
     """
     paths = {each.file.path.resolve() for each in (copy, written)}
     if len({copy.namespace, written.namespace} - {""}) > 1:
