@@ -224,7 +224,11 @@ class AttributeSchemaReconciler:
         return Effect.ACCESS if deletes else Effect.NONE
 
     def plan_deletion(self, resource: Resource) -> list[Change]:
-        """List the deletion of the attribute if `finalize` would delete it, now or once unused."""
+        """List the deletion of the attribute if this object owns it and it matches the spec.
+
+        The list is empty if the object has a successor. The deletion is listed even if `finalize`
+        would have to wait, for example because the attribute is in use.
+        """
         spec = self._valid_spec(resource)
         if spec is None or self._successor(resource, spec) is not None:
             return []
@@ -241,7 +245,8 @@ class AttributeSchemaReconciler:
         """Delete the attribute from lldap if this object owns it and the attribute is unused.
 
         If another active object declares the attribute with the same type and flags, that object
-        takes it over instead.
+        takes it over instead. An attribute that differs from the spec stays in lldap, and the
+        recycle bin can postpone the deletion (see `_leave_to_recycle_bin`).
         """
         spec = self._valid_spec(resource)
         if spec is None:
@@ -282,7 +287,7 @@ class AttributeSchemaReconciler:
 
         Either this process created the attribute for the object, or `status.server` shows that the
         object has matched the attribute in this lldap before. A status can be forged, so the object
-        must also take precedence over all other objects that declare the attribute.
+        must also take precedence over its competitors (see `_competitors`).
         """
         made = MadeAttribute(self.directory.mirror.server_uuid)
         was_made = self.pending.get(resource) == made
@@ -358,9 +363,10 @@ class AttributeSchemaReconciler:
     def delete_after_delay(self, entry: Entry, name: str) -> None:
         """Delete the attribute `name`, which was kept for `entry` during its deletion delay.
 
-        `entry` is an account or group in the recycle bin. The attribute stays if an object declares
-        it again. It also stays while an account or group with a value is outside the recycle bin,
-        or is still within its deletion delay.
+        `entry` is an account or group in the recycle bin. The attribute stays if an object that is
+        not in dry-run declares it again with the same type and flags. It also stays while an
+        account or group with a value is outside the recycle bin, or is still within its deletion
+        delay.
         """
         target, state = (
             Target.USER if isinstance(entry, User) else Target.GROUP,
@@ -398,9 +404,9 @@ class AttributeSchemaReconciler:
     def _holders(self, spec: AttributeSchemaSpec) -> list[str]:
         """Describe the objects, accounts and groups that block the deletion of the attribute.
 
-        An object blocks it by naming the attribute, and an account or group by having a value. An
-        entry in the recycle bin blocks it only if the entry belongs to another operator and its
-        deletion delay is not over.
+        An object that names the attribute blocks it, unless that object is being deleted. An
+        account or group blocks it by having a value. An entry in the recycle bin blocks it only if
+        the entry belongs to another operator and its deletion delay is not over.
         """
         named = self.cache.naming_attribute(spec.target, spec.attribute_name)
         holders = [f"{r.kind} {r.key}" for r in named if not r.deleting]

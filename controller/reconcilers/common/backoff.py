@@ -18,7 +18,8 @@ def report_back_off(
     """Report the postponed repairs as Drifted, and return an outcome that requeues in `seconds`.
 
     Return None if the caller should reconcile normally. That is the case if the status does not
-    show that lldap has matched the current spec, if planning fails, or if there is nothing to do.
+    show that lldap has matched the current spec, if `plan` raises ReasonedError, or if it lists no
+    changes.
     """
     if not was_as_declared(resource):
         return None

@@ -30,8 +30,8 @@ class LiveDirectory:
 
     A reconcile works with two versions of an account. The version that it read from lldap shows a
     single moment, which is needed for comparisons with the password's modification date. The
-    version from `latest` also includes the reconcile's later writes. Use `latest` to read one of
-    the operator's own attributes, or to compute that attribute's next value.
+    version from `latest` also includes later writes made with `write_own`. Use `latest` to read one
+    of the operator's own attributes, or to compute that attribute's next value.
     """
 
     client: Client

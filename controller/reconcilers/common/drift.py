@@ -32,7 +32,7 @@ def advise_on_reopened_account(user: Resource, now: datetime.datetime) -> str:
     """Return advice for a locked-out account whose password or address was changed in lldap.
 
     Usually an admin wanted to let the person back in, so that advice comes first. Otherwise the
-    change came from a browser that is still logged in to the account.
+    change probably came from a browser that is still logged in to the account.
     """
     name = lldap_name_of(user)
     if disabled_reason(user, now) is Reason.EXPIRED:
@@ -62,8 +62,9 @@ def was_as_declared(resource: Resource) -> bool:
 def describe_undone(resource: Resource, what: str, name: str) -> tuple[str, str]:
     """Return a description of an undone change in lldap, and advice on how to make it permanent.
 
-    The advice is empty if the change gave back access that had ended, such as a group of a disabled
-    account. The person may have left, so the operator does not suggest restoring the access.
+    The advice is empty for an LldapUser whose account was reopened or added to a group. Those
+    changes are recorded when the person's access had ended. The person may have left, so the
+    operator does not suggest restoring the access.
     """
     is_user = resource.kind == LLDAP_USER.kind
     user, group = (lldap_name_of(resource), name) if is_user else (name, lldap_name_of(resource))
@@ -117,8 +118,8 @@ class UndoneChanges:
     def add(self, resource: Resource, what: UndoneType, name: str = "") -> None:
         """Record a change in lldap that has been undone, normally by the operator.
 
-        A Warning event is emitted for a removed member, a changed address, a disabled account that
-        was reopened, and an owner attribute that keeps being overwritten.
+        A Warning event is emitted for a removed member, a changed address, a password that was set
+        on a disabled account, and an owner attribute that keeps being overwritten.
         """
         with self._lock:
             items = self._lists.get(resource.uid) or resource.recorded.get(UNDONE_CHANGES.name, [])

@@ -8,8 +8,8 @@ from controller.harness import ReasonedError, StaleObject
 from informers import ApiFailure, StatusKind
 from lldap import LldapError
 
-# The errors that the API server returns when admission control denies a request. REFUSED is HTTP
-# 400, which results from a webhook that sets no status code.
+# The errors that the API server usually returns when admission control denies a request. REFUSED
+# includes HTTP 400, which results from a webhook that sets no status code.
 DENIED = frozenset({StatusKind.FORBIDDEN, StatusKind.INVALID, StatusKind.REFUSED})
 
 
