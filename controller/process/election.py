@@ -24,7 +24,7 @@ from informers.objects import resource_version_of
 _logger = logging.getLogger(__name__)
 
 _JITTER: Final = 1.2
-"""Candidates wait 1 to 2.2 times the retry period, so that they do not all try at once."""
+"""Candidates normally wait 1 to 2.2 retry periods, so that they do not all try at once."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,10 +55,10 @@ class Times:
 
     @property
     def request(self) -> float:
-        """The timeout of one request for the Lease.
+        """The normal timeout of one request for the Lease.
 
-        It is half of the renew deadline, so that there is time to retry a request that hangs. The
-        minimum is one second.
+        It is half of the renew deadline, so that there is time to retry a request that hangs, but
+        at least one second. A renewal uses a shorter timeout when the deadline is near.
         """
         return max(1.0, self.renew / 2)
 
@@ -259,7 +259,8 @@ class LeaderElector:
         """Create an elector that is not yet the leader.
 
         `is_first` returns True if there is no sign of an earlier leader, such as an object with a
-        status. If the Lease does not exist either, the new leader may then write without waiting.
+        status. If the Lease does not exist either, and this replica has not seen another holder,
+        the new leader may then write without waiting.
         """
         self.identity = identity
         self.term: Term | None = None
@@ -275,7 +276,8 @@ class LeaderElector:
         # This is the Lease from the last successful write. None makes the next renewal read it
         # first.
         self._lease: Lease | None = None
-        # This is the spec of the Lease when it was last seen with another replica as its holder.
+        # This is the spec of the Lease when it was last seen with another replica as its holder. It
+        # is None before that, and after a released Lease was seen.
         self._other: LeaseRecord | None = None
         # At this monotonic time the other replica's Lease expires, unless it is renewed.
         self._free_at = 0.0
@@ -397,9 +399,9 @@ class LeaderElector:
     def _pause_of_candidate(self) -> float:
         """Return the seconds until the next attempt to acquire the Lease.
 
-        The delay is jittered, but ends no later than the current holder's Lease expires. A
-        candidate sees the last renewal within 2.2 retry periods. A killed leader is therefore
-        replaced within the lease duration plus 2.2 retry periods.
+        The delay is jittered, but is cut short if the current holder's Lease expires during it. A
+        candidate sees the last renewal within 2.2 retry periods, if its requests succeed at once.
+        It then acquires a killed leader's Lease within the lease duration plus 2.2 retry periods.
         """
         pause = self._times.retry * (1.0 + _JITTER * self._rng.random())
         left = self._free_at - self._clock.monotonic()

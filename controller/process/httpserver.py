@@ -91,9 +91,9 @@ def _run(name: str, check: Check) -> str | None:
 class TokenGuard:
     """A thread-safe WSGI middleware that requires an authorized Kubernetes bearer token.
 
-    Each request is checked with a TokenReview and a SubjectAccessReview. This class caches neither
-    result, and does not store or log the token. If a review cannot be completed, the request is
-    refused with 503.
+    A request reaches the application only if both a TokenReview and a SubjectAccessReview accept
+    it. This class caches neither result, and does not store or log the token. If a review cannot be
+    completed, the request is refused with 503.
     """
 
     def __init__(self, rest: RestClient, application: WSGIApplication) -> None:
