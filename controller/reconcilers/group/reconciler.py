@@ -65,8 +65,8 @@ class GroupReconciler:
     def converge(self, resource: Resource, _client: object) -> Outcome:
         """Create or update the group in lldap, then add and remove its members.
 
-        The members are updated even if the first part fails, so that an error such as an invalid
-        attribute does not delay a member's removal.
+        An error such as an invalid attribute in the first part is raised only after the members are
+        updated, so that it does not delay a member's removal.
         """
         self._warn_of_name(resource)
         failures, note = Failures(), ""

@@ -44,8 +44,7 @@ class FirstPasswords:
     def begin_reset(self, ctx: LoginContext, facts: LoginFacts) -> None:
         """Record in lldap that a new first password must replace the current password.
 
-        The Secret is written or read first. If that fails, no pending reset is left in the password
-        record.
+        The Secret is written or read first. If that fails, this reset is not recorded.
         """
         if _is_generated(ctx):
             self.generated.raise_if_foreign(ctx.resource)

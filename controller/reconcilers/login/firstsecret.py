@@ -25,7 +25,10 @@ class FirstSecrets:
     events: EventRecorder
 
     def check(self, ctx: LoginContext, facts: LoginFacts) -> Outcome | None:
-        """Verify the generated Secret's password, and delete the Secret if the password fails."""
+        """Verify the generated Secret's password, and delete the Secret if the password fails.
+
+        The Secret is kept if a change of lldap's private key explains the failure.
+        """
         digest = None
         if self._ensure(ctx, facts):
             secret = self.secret.read(ctx)
@@ -63,7 +66,8 @@ class FirstSecrets:
 
         The update can fail, for example if the Secret's new name is taken. If the password has
         stopped working anyway, return False instead of raising, so that the caller still deletes
-        the Secret.
+        the Secret. The error is still raised if a change of lldap's private key explains why the
+        password fails.
         """
         try:
             return self.generated.ensure(ctx, create=False)

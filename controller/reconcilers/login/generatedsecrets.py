@@ -65,8 +65,8 @@ class GeneratedSecrets:
     mirror: Mirror
     events: EventRecorder
     new_password: Callable[[], str]
-    # The uids of the LldapUsers whose Secret was checked since the operator started. Each Secret is
-    # checked after a restart, because it contains settings such as the LDAP URL that may have
+    # The uids of the LldapUsers whose Secret was checked since the operator started. A Secret needs
+    # a new check after a restart, because it contains settings such as the LDAP URL that may have
     # changed.
     _checked: set[str] = field(default_factory=set)
 
@@ -81,7 +81,8 @@ class GeneratedSecrets:
     def is_foreign(self, user: Resource) -> bool:
         """Return whether the spec names an existing Secret that was not generated for this account.
 
-        This reads only the informer cache.
+        This reads only the informer cache. The result is False for a generated Secret that is tied
+        to no account, for example after `release`.
         """
         accounts = self.cache.secret_accounts(user.namespace, _secret_name(user))
         if accounts is None:
@@ -102,7 +103,7 @@ class GeneratedSecrets:
         return base64.b64decode(encoded) if encoded else None
 
     def forget(self, uid: str) -> None:
-        """Drop the in-memory state of a deleted LldapUser."""
+        """Drop the in-memory state of an LldapUser that is gone or has left this instance."""
         self._checked.discard(uid)
 
     # --- Writing Secrets -------------------------------------------------------------------
@@ -251,7 +252,10 @@ class GeneratedSecrets:
     # --- Deleting and releasing Secrets ----------------------------------------------------
 
     def delete(self, user: Resource) -> None:
-        """Delete the account's generated Secrets, even if another LldapUser refers to them."""
+        """Delete the account's generated Secrets, even if another LldapUser refers to them.
+
+        Nothing is deleted unless the policy of `user` is Generate or GenerateOnce.
+        """
         for secret in self._all(user):
             if not secret.deleting:
                 self._delete(user, secret)

@@ -37,8 +37,8 @@ from controller.reconcilers.login.sessions import Sessions
 from controller.telemetry.events import EventReason, EventRecorder
 from lldap import ConstraintViolation, Unclassified, User
 
-# A lock-out that is still unconfirmed after this time is dropped from memory. That happens if the
-# account was deleted or enabled before the confirmation.
+# A lock-out that is still unconfirmed after this time may be dropped from memory. It stays
+# unconfirmed if, for example, the account was deleted or enabled before the confirmation.
 _ABANDONED_SECONDS = 3600.0
 
 
@@ -154,9 +154,9 @@ class LockOuts:
     def _lock_out(self, user: User, record: PasswordRecord, *, by: str) -> bool:
         """Replace the e-mail address and password, and return whether the lock-out is confirmed.
 
-        `by` is the uid of an LldapUser. It is stored in the password record only once the lock-out
-        is confirmed, because `awaits_new_password` concludes from that uid that the password of the
-        account's previous holder no longer works.
+        `by` is the uid of an LldapUser, or "". It replaces the uid in the password record only once
+        the lock-out is confirmed, because `awaits_new_password` concludes from that uid that the
+        password of the account's previous holder no longer works.
         """
         waiting = self._unconfirmed.get(user.uuid)
         if waiting is not None and self.clock.monotonic() < waiting.confirm_at:

@@ -68,7 +68,7 @@ class Logins:
     events: EventRecorder
 
     def forget(self, uid: str) -> None:
-        """Drop the in-memory state of a deleted LldapUser."""
+        """Drop the in-memory state of an LldapUser that is gone or has left this instance."""
         self.observer.forget(uid)
         self.generated.forget(uid)
 
@@ -86,8 +86,8 @@ class Logins:
     def plan_lock_out(self, ctx: LoginContext) -> list[ChangeLock]:
         """Return the change that locks the account out, or an empty list if none is needed.
 
-        Raises ReasonedError with the reason ProtectedAccount if this LldapUser may not change the
-        account.
+        Raises ReasonedError with the reason ProtectedAccount if a lock-out is needed but this
+        LldapUser may not change the account.
         """
         if not ctx.disabled or (action := decide_lock(self.observer.facts(ctx))) is None:
             return []
