@@ -105,7 +105,9 @@ class EntryDeletion:
     def release(self, resource: Resource) -> None:
         """Give up ownership of the account or group, without deleting it or changing any access.
 
-        If another object can take the entry over, that object becomes the owner.
+        If another object can take the entry over, that object becomes the owner. An entry that the
+        object may not change, such as a protected member of a built-in group, keeps its owner
+        attribute.
         """
         with self.observing(resource) as entries:
             for entry in entries:
@@ -135,8 +137,8 @@ class EntryDeletion:
         """Decide what happens to the account or group. If `retain` is true, it is never deleted.
 
         A possible successor is confirmed with the API server, because the informer cache may lag.
-        If `may_wait` is true and the decision depends on an LldapGroup that is paused or in
-        dry-run, raise a ReasonedError with reason Deleting.
+        Built-in groups can protect an account from its object. If all their LldapGroups are paused
+        or in dry-run, and `may_wait` is true, raise a ReasonedError with reason Deleting.
         """
         facts = self._facts(resource, entry, is_owned=self.ownership.is_ours(resource, entry))
         facts = replace(facts, retains=retain or facts.retains)
@@ -225,8 +227,8 @@ class EntryDeletion:
         elif deletion.action is Action.RECYCLE:
             self._recycle(resource, entry)
         elif recycle_state(entry):
-            # An earlier attempt moved the entry to the recycle bin. If lldap's response was lost,
-            # that attempt did not enqueue the entry, so enqueue it now.
+            # An earlier attempt may have moved the entry to the recycle bin. If lldap's response
+            # was lost, that attempt did not enqueue the entry, so enqueue it now.
             self.bin.enqueue(entry)
         elif deletion.action is Action.RETAIN:
             self._retain(resource, entry)

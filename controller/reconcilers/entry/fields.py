@@ -55,8 +55,8 @@ class FieldWriter:
                     self._set(ctx, change, explain)
             ctx.resource.status["managed"] = sorted(ctx.managed_before_write)
             if ctx.created and PASSWORD in ctx.owned:
-                # Write `status.managed` now. The password step will change the new account's
-                # modification date. After a crash, `is_as_created` could then no longer show that
+                # Write `status.managed` now, because setting the password changes the new account's
+                # modification date. After a crash, `is_as_created` might then no longer show that
                 # this object set all of the account's fields.
                 ctx.persist_status(self.status)
 
@@ -67,7 +67,7 @@ class FieldWriter:
 
         They normally come from `status.managed`. If that list is missing, use the names that this
         process remembers from the creation or hand-over. Failing that, if the operator created the
-        entry and it has not been edited since, assume that the object set all of its values.
+        entry and `is_as_created` rules out a later edit, assume that the object set all its values.
         """
         if ctx.before is not None:
             return ctx.before

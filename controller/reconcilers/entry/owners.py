@@ -76,7 +76,7 @@ class OwnerWriter:
         if taken_from is None:
             resource.status.pop(TAKEN_FROM, None)
         if adoption_state not in {AdoptionState.UNMARKED, AdoptionState.RESTORE}:
-            # The object did not own this entry until now, so an existing `status.managed` does not
+            # The object did not own this entry until now, so an existing `status.managed` may not
             # describe it.
             resource.status.pop("managed", None)
         return adopted
@@ -133,7 +133,7 @@ class OwnerWriter:
         """Warn if the object adopted a new group while its original group is in the recycle bin.
 
         After an accidental deletion, an admin may create a group of the same name by hand. When the
-        LldapGroup is applied again, it adopts that group instead of restoring the original.
+        LldapGroup is applied again, it may adopt that group instead of restoring the original.
         """
         if original := self.ownership.namesake_in_bin(resource, group):
             self.events.warning(

@@ -32,8 +32,8 @@ class AccessPlans:
     def after_creation(self, view: CacheView, user: User) -> AccessPlan:
         """Return the membership plan for the final check of an account that was just created.
 
-        If the account has exactly the groups and the record of grants that the previous plan asked
-        for, reuse that plan's decisions instead of computing them again.
+        The previous plan's decisions are reused if that plan was made with the same view, has been
+        carried out exactly, and leaves no group of spec.groups missing.
         """
         if self._last is not None and self._last[0] is view:
             plan, account = self._last[1], view.account(user)

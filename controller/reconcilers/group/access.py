@@ -109,8 +109,8 @@ class GroupMembers:
     def _enqueue_protected_users(self, view: CacheView, resource: Resource, group: Group) -> None:
         """Enqueue the members' LldapUsers that report ProtectedAccount but may now be unblocked.
 
-        An LldapUser may not change a member of a built-in group until that group allows the
-        LldapUser's namespace.
+        An LldapUser normally may not change a member of a built-in group until that group allows
+        the LldapUser's namespace.
         """
         for member in view.mirror.members(group.id):
             for user in view.cache.by_lldap_name(LLDAP_USER, member):
@@ -158,9 +158,9 @@ class GroupMembers:
             found = filter(None, map(view.mirror.user, sorted(undeclared_members)))
             users |= {each.id: each for each in found}
         if is_built_in(group.display_name):
-            # Also plan for disabled members. An LldapUser cannot lock out a member of a built-in
-            # group until the group allows its namespace. So adding a namespace to the spec can
-            # complete such a lock-out, which removes the member.
+            # Also plan for disabled members. An LldapUser normally cannot lock out a member of a
+            # built-in group until the group allows its namespace. So adding a namespace to the spec
+            # can complete such a lock-out, which removes the member.
             found = filter(None, map(view.mirror.user, view.mirror.members(group.id)))
             users |= {u.id: u for u in sorted(found, key=name_of) if view.account(u).disabled}
         changes: list[Change] = []
@@ -222,7 +222,7 @@ class GroupMembers:
 
 
 def _concerned(view: CacheView, resource: Resource, group: Group) -> Iterator[User]:
-    """Yield the accounts whose membership can depend on the LldapGroup's spec.
+    """Yield the accounts whose membership can depend on allowedNamespaces or includeGroups.
 
     Accounts that are members or have a recorded grant come first, because they may have to leave.
     They are followed by the members of included groups that are not in this group yet.

@@ -127,8 +127,8 @@ class VirtualGroupReconciler:
             resource.refreshed(self.kube.json_patch(resource, operations))
         resource.refreshed(self._apply(resource.key))
         if not (foreign or moved or resource.recorded):
-            # A manifest created the object before the operator did, so only the annotation was
-            # missing. That needs no Warning.
+            # The object has no status yet and lacked only the annotation, as when a manifest
+            # creates it before the operator does. That needs no Warning.
             return
         self.telemetry.events.warning(
             resource,
@@ -138,7 +138,7 @@ class VirtualGroupReconciler:
         )
 
     def plan(self, resource: Resource, _client: object) -> list[str]:
-        """Describe what a reconcile would change, for an LldapGroup in dry-run."""
+        """Describe how a reconcile would change the members, for an LldapGroup in dry-run."""
         return describe_changes(self.changes(resource))
 
     def changes(self, resource: Resource) -> list[Change]:

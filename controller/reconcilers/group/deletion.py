@@ -106,7 +106,7 @@ class GroupDeletion:
     def _report_built_in(self, resource: Resource, group: Entry, why: str) -> None:
         """Send a Warning event that the built-in group is not deleted with this LldapGroup.
 
-        The metric of entries left in lldap is not increased. The object never owned the group, so
+        The metric of entries left in lldap is not increased. A built-in group is meant to stay, so
         nothing needs cleaning up and no alert should fire.
         """
         if self.entries.refetch_and_check_finalizer(resource):

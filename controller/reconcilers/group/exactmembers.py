@@ -29,7 +29,7 @@ PATIENCE_SECONDS = 60.0
 class ExactMembers:
     """Removes the undeclared members of a group with exactMembers, after a one-minute delay.
 
-    In a built-in group, it also removes accounts without an LldapUser that were added from a
+    In a built-in group, it can also remove accounts without an LldapUser that were added from a
     namespace which the group no longer allows.
 
     The caches only provide candidates. Before a removal, the LldapMemberships are listed from the
@@ -51,7 +51,8 @@ class ExactMembers:
     def enforce(self, view: CacheView, resource: Resource, group: Group) -> Collection[str]:
         """Remove the members that have been undeclared for at least a minute.
 
-        Return the ids of the undeclared members whose minute is not over yet.
+        The minute starts again when the spec is edited or the operator restarts. Return the ids of
+        the undeclared members whose minute is not over yet.
         """
         if resource.recorded.get("observedGeneration") != resource.generation:
             self.reread_if_exact(view, resource, group)
@@ -134,7 +135,8 @@ class ExactMembers:
     def _reread(self, view: CacheView, resource: Resource, group: Group) -> None:
         """Read the group and its members from lldap into the lldap cache.
 
-        Raise StaleObject if the group is gone, or if the LldapGroup no longer owns it.
+        Raise StaleObject if the group is gone. Outside a dry run, also raise it if the LldapGroup
+        no longer owns the group.
         """
         # A dry run skips the ownership check, because it may preview a group before its adoption.
         is_preview = is_suspended(resource)
