@@ -111,9 +111,15 @@ class RecycleState:
     An admin need not have agreed. The operator also confirms it when spec.expiresAt passes.
     """
     successor: str = ""
-    """The `namespace/name` in the deleted object's successor annotation, or empty without one."""
+    """The `namespace/name` of the object that the deleted object's successor annotation named.
+
+    It is empty if the annotation was missing or malformed.
+    """
     secret: str = ""
-    """The name of the Secret with the account's generated password, or empty if there is none."""
+    """The name of the deleted LldapUser's password Secret, or empty unless its policy generates it.
+
+    The name stays here after the Secret has been deleted.
+    """
     is_locked_out: bool = False
     """Whether the operator has begun to disable the account, or to rename the group."""
     is_emptied: bool = False
@@ -122,13 +128,17 @@ class RecycleState:
     This is separate from `is_locked_out`, because release 0.3.0 renamed groups but kept members.
     """
     emails: frozenset[str] = frozenset()
-    """The addresses that the account had before it was disabled."""
+    """spec.email of the deleted object. The lock-out adds the address that it finds in lldap.
+
+    The placeholder address of a disabled account is left out.
+    """
     managed: frozenset[str] = frozenset()
-    """status.managed of the deleted object, which lists the fields that the operator had set."""
+    """The fields and attributes that the deleted object managed, normally from status.managed."""
     attributes_to_delete: frozenset[str] = frozenset()
     """The attributes whose LldapAttributeSchema was deleted during this entry's deletion delay.
 
-    They are removed from lldap's schema after the delay, so that an earlier restore loses no value.
+    Their removal from lldap's schema waits for the lock-out, so that an earlier restore loses no
+    value. An attribute that is still needed by then is not removed.
     """
     memberships: frozenset[Remembered] = frozenset()
     lost_groups: frozenset[str] = frozenset()
@@ -172,7 +182,7 @@ class RecycleState:
     def hold(self) -> "RecycleState":
         """Return a copy of the state in which the deletion waits until an admin confirms it.
 
-        The account is still locked out at its spec.expiresAt, if it has one.
+        If the account has a spec.expiresAt, the hold ends and the lock-out is due at that time.
         """
         held = Held(self.lock_out_at, self.delete_at)
         return replace(self, held=held, lock_out_at=self.expires_at or _NEVER, delete_at=_NEVER)
@@ -222,7 +232,8 @@ def recycled_entries(
 def index_key(attributes: Attributes) -> str | None:
     """Return the key under which the in-memory copy of lldap indexes an account or group.
 
-    The key is the owning object's uid. An entry in the recycle bin is indexed by its original name.
+    The key is the uid in the owner attribute, or None if there is no such uid. An entry in the
+    recycle bin is indexed by its original name instead.
     """
     state = _parse(attributes)
     return _name_key(state.name) if state else owner_uid(attributes)
@@ -238,7 +249,8 @@ def recycled_groups(mirror: Mirror, name: str) -> list[Group]:
 def is_past_delay(entry: Entry) -> bool:
     """Return whether the entry is in the recycle bin and its lock-out has begun.
 
-    The lock-out disables an account, or renames and empties a group, after the deletion delay.
+    The lock-out disables an account, or renames and empties a group. It is due after the deletion
+    delay, or at the account's spec.expiresAt if that is earlier.
     """
     state = recycle_state(entry)
     return state is not None and state.is_locked_out
@@ -257,7 +269,7 @@ def lldap_name_in_bin(entry: Entry, state: RecycleState) -> str:
 def leftover_attributes(entry: Entry, state: RecycleState) -> list[str]:
     """List the attributes that the entry still has and whose LldapAttributeSchema was deleted.
 
-    They stay in lldap's schema until the deletion delay of this entry in the recycle bin is over.
+    Their removal from lldap's schema waits until this entry is locked out or purged.
     """
     return sorted(state.attributes_to_delete & entry.attributes.keys())
 
@@ -323,7 +335,11 @@ def describe_delay(entry: Entry, what: str) -> str:
 
 
 def purge_command(entry: Entry, state: RecycleState) -> str:
-    """Return the command that permanently deletes this entry from the recycle bin now."""
+    """Return the command that permanently deletes this entry from the recycle bin now.
+
+    The command selects by the original name. If several groups in the operator's recycle bin had
+    that name, it deletes the one whose object was deleted last.
+    """
     return commands.purge_command(kind_of(entry), state.name, state.owner_attr.instance)
 
 
@@ -339,6 +355,8 @@ def _name_key(name: str) -> str:
 
 def _parse(attributes: Attributes) -> RecycleState | None:
     """Parse `kubernetes-recycle-bin`. Return None if the attribute is missing or malformed.
+
+    The result is None too if the value `uid` does not match the entry's owner attribute.
 
     An entry with a malformed attribute is not deleted, unless this process has seen a valid state
     for it before. `RecycleBin.state_of` then falls back to that state.

@@ -49,10 +49,10 @@ def real_addresses(*addresses: object) -> frozenset[str]:
 def is_other_person(resource: Resource, entry: Entry) -> bool:
     """Return whether the LldapUser seems to be for another person than the leftover account.
 
-    That is assumed if spec.email matches none of the account's known addresses. The check applies
-    to an account that a deleted object has retained. It also applies to an account in the recycle
-    bin, if the lock-out has begun or the LldapUser was created after the deletion delay. The
-    deleted object's named successor is exempt in the recycle bin.
+    That is assumed if the account has known addresses and spec.email matches none of them. The
+    check applies to an account that a deleted object has retained, unless it has an invitation. It
+    also applies to an account in the recycle bin, if the lock-out has begun or the LldapUser was
+    created after the deletion delay. The deleted object's named successor is exempt there.
     """
     if not isinstance(entry, User):
         return False
@@ -77,7 +77,7 @@ def other_person_error(resource: Resource, user: Entry) -> ReasonedError:
     assert isinstance(user, User)
     state, former = recycle_state(user), former_owner(resource, user)
     assert former is not None
-    # Reveal the old address only to the namespace that owned the account.
+    # Reveal the old address only if the former owner's namespace had the same name as this one.
     address = f" ({min(_known_addresses(user))})" if former.namespace == resource.namespace else ""
     where, remove = (
         (describe_stay(user, state), f"delete the account for good: {purge_command(user, state)}")
@@ -158,7 +158,10 @@ def in_bin_error(
 
 
 def restore_advice(mirror: Mirror, kind: Kind, name: str) -> str:
-    """Return advice on restoring the named account or group, or "" if not in the recycle bin."""
+    """Return advice on restoring the named account or group, or "" if not in the recycle bin.
+
+    The result is also empty if a group outside the recycle bin has taken the name.
+    """
     named = mirror.user(name) if kind is LLDAP_USER else mirror.group_by_name(name)
     found: Sequence[Entry] = [named] if named else []
     if named is None and kind is not LLDAP_USER:

@@ -1,8 +1,8 @@
 """Signs and verifies values that the operator stores in an object's status.
 
-Anyone with permission to update a status can forge it. So a status value that could make the
-operator do more than the spec and lldap allow is trusted only with a valid signature. The
-signatures are stored in the status fields `seal`, `grantsSeal` and `disabledBySeal`.
+Anyone with permission to update a status can forge it. So the operator signs values that could give
+an object control or access, such as the uuid of the account that an LldapUser owns. The signatures
+are stored in the status fields `seal`, `grantsSeal` and `disabledBySeal`.
 """
 
 import hashlib

@@ -74,8 +74,9 @@ class LiveSuccessors:
         if self._transfers.invitation(owner):
             return self.find_named(kind, self.named_key(owner), lldap_name, excludes)
         if not self._settings.deletion_delay_seconds:
-            # Without a deletion delay, a successor must have been created before the owner was
-            # deleted. The watch delivers events in order, so the informer cache already has it.
+            # Without a deletion delay, only a successor that was created before the owner was
+            # deleted must be found. The watch delivers events in order, so the informer cache
+            # already has such a successor.
             return None
         return self.find_in(owner.namespace, kind, lldap_name, excludes, overdue_seconds)
 
@@ -110,6 +111,8 @@ class LiveSuccessors:
 
         The deletion became due `overdue_seconds` ago. An earlier list from the API server is reused
         only if it was read after that moment, because an older list could miss a successor.
+
+        `excludes` is applied only to an object that the informer cache has with this name in lldap.
         """
         scope, now = (kind.kind, namespace), self._monotonic()
         with self._lock:

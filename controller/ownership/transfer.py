@@ -73,10 +73,11 @@ class Transfers:
         return Invitation(self._settings.instance, namespace or owner.namespace, name)
 
     def may_inherit(self, owner: Resource, candidate: Resource) -> bool:
-        """Return whether the candidate may take over the lldap entry when `owner` is deleted.
+        """Return whether the candidate's namespace and name allow it to succeed `owner`.
 
-        If the owner's annotation names a successor, only that object may. Otherwise any object of
-        the same namespace may, and with LLDAP_ADOPTION=Always an object of any namespace.
+        If the owner's annotation names a successor, only that object qualifies. Otherwise any
+        object of the same namespace does, and with LLDAP_ADOPTION=Always an object of any
+        namespace. `successor_candidates` checks further conditions.
         """
         named = self.invitation(owner)
         if named is not None:
@@ -102,7 +103,8 @@ class Transfers:
 
         Each candidate is read again from the API server, because the informer cache may lag. If the
         entry were handed to an object that is already deleted, no finalizer would ever delete the
-        entry. Errors of the REST client are raised.
+        entry. Raises StaleObject if a candidate's spec has changed or its deletion has begun since
+        it was cached. Errors of the REST client are raised too.
         """
         return next(filter(self._still_names, self.successor_candidates(owner, entry)), None)
 
@@ -110,7 +112,8 @@ class Transfers:
         """Return a warning if other objects name the owner's lldap entry but none may inherit it.
 
         The warning is for the owner's Ready message, and begins with the separator ". ". The result
-        is empty if there is nothing to warn about.
+        is empty if there is nothing to warn about. That includes an entry that would be retained
+        for a named successor.
         """
         competitors = self._competitors(owner, entry)
         if not competitors or any(self.may_inherit(owner, each) for each in competitors):

@@ -6,9 +6,9 @@
 - The *election* (`election.py`) uses a Lease to ensure that only one replica writes.
 
 For example, each replica runs `LeaderElector.step` in a loop. One replica acquires the Lease and
-keeps renewing it. Before each write, that replica calls `check_lease`, which raises `NotLeader` if
-the Lease could expire before the write ends. Meanwhile `httpserver.py` serves the probes and
-metrics of each replica from other loops.
+keeps renewing it. Before a reconciler writes to lldap or to an object, that replica calls
+`check_lease`, which raises `NotLeader` if the Lease could expire before the write ends. Meanwhile
+`httpserver.py` serves the probes and metrics of each replica from other loops.
 
 Read `loop.py` first. `controller.commands.run` assembles these parts into the lldap operator's
 process, and `controller.runtime` does the same for other operators.
