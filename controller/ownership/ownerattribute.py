@@ -30,9 +30,10 @@ _INVITATION: Final = re.compile(f"invite {_WORD} {_KEY}")
 
 
 class Origin(enum.StrEnum):
-    """Whether the owning object created or adopted its lldap account or group.
+    """Whether an lldap account or group was created or adopted by the operator.
 
-    This is the first word of the owner attribute.
+    This is the first word of the owner attribute. A new owner inherits the origin when the entry is
+    handed over, taken back by its namespace, or restored from the recycle bin.
     """
 
     CREATED = "created"
@@ -133,7 +134,7 @@ def owner_uid(attributes: Mapping[str, Sequence[str]]) -> str | None:
 
 # The definition of `kubernetes-owner` in lldap's schema. LDAP searches show the attribute. Ordinary
 # users cannot set it, but they can remove it from their own account. The operator restores a
-# removed value from the owning object's signed status.
+# removed value from the owning object's signed status, if a key for signatures is configured.
 SHAPE = AttributeSchema(name=MARK_ATTRIBUTE, attribute_type=AttributeType.STRING)
 
 

@@ -110,7 +110,8 @@ class Ownership:
 
         That happens when the LldapUser's own account was deleted in lldap, and a new account was
         created with the same username and another e-mail address. The result is False if the
-        operator may re-create the deleted account (see `leavers.py`).
+        operator may re-create the deleted account automatically (see `leavers.py`), or if the new
+        account's owner attribute names or invites the LldapUser.
         """
         is_other = is_namesake(self._settings, self._mirror, resource, entry)
         return is_other and not self.is_named_as_owner(resource, entry)
@@ -143,8 +144,9 @@ class Ownership:
     ) -> tuple[Group, RecycleState] | None:
         """Return the group in the recycle bin that used to have the name of the group `entry`.
 
-        The object could restore that group if `entry` had not taken its name. The result includes
-        the group's recycle state, and is None if there is no such group.
+        The group must be kept for the object (`RecycleState.is_for`), but its cluster and instance
+        are not checked. The result includes the group's recycle state, and is None if there is no
+        such group.
         """
         found = recycled_groups(self._mirror, name_of(entry)) if isinstance(entry, Group) else []
         return next(((g, s) for g in found if (s := recycle_state(g)) and s.is_for(resource)), None)
@@ -165,7 +167,8 @@ class Ownership:
     def owner(self, entry: Entry) -> Resource | None:
         """Return the object of this instance that owns the lldap entry, or None.
 
-        The object may be paused or being deleted.
+        The object may be paused or being deleted. An object that owns the entry only by its signed
+        status is found only if its spec has the entry's current name.
         """
         kind, owner_attr = kind_of(entry), parse_owner(entry.attributes)
         if isinstance(owner_attr, OwnerAttribute):
@@ -215,7 +218,7 @@ class Ownership:
         return any(self._names_object(resource, parse_owner(each.attributes)) for each in found)
 
     def origin(self, resource: Resource, entry: Entry) -> Origin | None:
-        """Return whether the object created or adopted the lldap entry, or None if unknown.
+        """Return the origin (created or adopted) of the object's lldap entry, or None if unknown.
 
         The origin is read from the owner attribute. For an entry without a current owner, it is
         read from the object's signed status.
@@ -289,7 +292,8 @@ class Ownership:
     def dead(self, kind: Kind, owner_attr: OwnerAttribute) -> bool:
         """Return whether the object that an owner attribute names no longer exists.
 
-        An object that has moved to another instance counts as gone too.
+        An object that has moved to another instance counts as gone too, once status.instance no
+        longer names this instance. See `seems_dead` for owners that this operator does not watch.
 
         If the informer cache lacks an object of this cluster, the API server has to confirm that
         the object is gone. Errors of that request are raised, so an outage never frees an entry.
@@ -339,7 +343,8 @@ class Ownership:
         """Return whether `found` has the owner attribute's uid and still belongs to this instance.
 
         An object that moved to another instance while lldap was down is still named in the owner
-        attribute, but no longer counts as the owner.
+        attribute. It stops counting as the owner once status.instance no longer names this
+        instance.
         """
         served = service(found, self._settings.instance) is not Service.FOREIGN
         return found.uid == owner_attr.uid and served

@@ -15,11 +15,13 @@ class OwnerState(enum.Enum):
     NAMED = enum.auto()
     # The owner is in another cluster, which may or may not still exist.
     OTHER_CLUSTER = enum.auto()
-    # The owner belongs to another instance or an unwatched namespace, or the cluster was not read.
+    # The owner belongs to another instance or an unwatched namespace, or the caller does not know
+    # this cluster's id, for example because it has not read the cluster.
     UNWATCHED = enum.auto()
     # The value of the attribute `kubernetes-owner` cannot be parsed.
     UNREADABLE = enum.auto()
-    ABANDONED = enum.auto()  # The owner attribute names an object that no longer exists.
+    # The owner attribute names an object that no longer exists or has moved to another instance.
+    ABANDONED = enum.auto()
     FREE = enum.auto()  # The entry has no owner attribute, or only an invitation.
 
 

@@ -58,7 +58,8 @@ class PendingStatuses:
     def __init__(self, kube: Kube, server: Callable[[], str | None]) -> None:
         self._kube = kube
         self._server = server
-        # The creations in lldap, by object uid. Each is dropped once the status records it.
+        # The creations in lldap, by object uid. Each is dropped after a successful write of a
+        # status that records it.
         self._made: dict[str, Fact] = {}
         # The value of status.server that this process wrote last, by object uid.
         self._servers: dict[str, str] = {}
@@ -68,7 +69,10 @@ class PendingStatuses:
         self._made[resource.uid] = fact
 
     def get(self, resource: Resource) -> Fact | None:
-        """Return the creation in lldap that the object's status does not record yet, or None."""
+        """Return the creation in lldap that is still remembered for the object, or None.
+
+        The status may already record it, for example if the response to the status write was lost.
+        """
         return self._made.get(resource.uid)
 
     def note(self, resource: Resource, error: BaseException | None = None) -> None:
