@@ -27,8 +27,8 @@ RECONCILE_SECONDS = 30.0
 PASSWORD = "passwordSecretRef"  # noqa: S105
 """The item in `status.managed` which says that the LldapUser manages the account's password."""
 
-# In status.managed, a custom attribute gets this prefix if it has the same name as a spec field.
-# The result is unambiguous because attribute names cannot contain a dot.
+# In status.managed, a custom attribute gets this prefix if its name is in `EntryContext.fields`, as
+# "email" is for a user. The result is unambiguous because attribute names cannot contain a dot.
 _ATTRIBUTE = "attributes."
 
 S = TypeVar("S", UserSpec, GroupSpec)
@@ -52,7 +52,7 @@ class EntryContext(Generic[S]):
     drift: Drift
     cache_view: CacheView
     live: Entry | None = None
-    """The account or group as it was last read from lldap, or None if none has been found.
+    """The account or group as this reconcile last saw it, or None if none has been found.
 
     In a dry run, this may be the account or group that would be created.
     """
@@ -64,7 +64,10 @@ class EntryContext(Generic[S]):
     created: bool = False
     """Whether this reconcile created the account or group, or would create it in a dry run."""
     is_edited: bool = False
-    """Whether this is the first reconcile to act on this generation. It is set only for users."""
+    """Whether the stored status is not for this generation, or shows the result of a dry run.
+
+    It is set only for users.
+    """
     plans: AccessPlans = field(default_factory=AccessPlans)
 
     @property
@@ -74,7 +77,7 @@ class EntryContext(Generic[S]):
         return self.live
 
     def observe(self, entry: Entry | None) -> None:
-        """Store the account or group that was read back from lldap after a change.
+        """Store the new state of the account or group in `live` after a change in lldap.
 
         Raises ReasonedError if `entry` is None, which means that it was deleted in the meantime.
         """
@@ -99,7 +102,7 @@ class EntryContext(Generic[S]):
         """The names of the fields and attributes that the object manages according to its spec.
 
         An attribute that is waiting for its LldapAttributeSchema is included only if the object
-        already managed that attribute.
+        already managed that attribute. If `desired.invalid` is set, no attribute is included.
         """
         names = [name for name in self.fields if self._spec_value(name) is not None]
         waiting = self._managed(self.desired.missing) & (self.before or frozenset())
@@ -121,10 +124,10 @@ class EntryContext(Generic[S]):
         return self.spec_fields
 
     def difference(self, live: User | Group, managed: frozenset[str]) -> Update:
-        """Return the update that makes `live` match the spec. It is empty if they already match.
+        """Return the update that makes `live` match the spec, except for `unmanaged_fields`.
 
         `managed` names the fields and attributes that this object set earlier. The update clears
-        any of them that have since been removed from the spec.
+        those that have since been removed from the spec. It is empty if there is nothing to change.
         """
         update = self._difference(live, managed)
         if not update or not (kept := self.unmanaged_fields):
@@ -163,7 +166,10 @@ class EntryContext(Generic[S]):
         return Update(fields, *self.desired.changes(live.attributes, attributes - self.built_in))
 
     def dropped(self, managed: frozenset[str]) -> Update:
-        """Return an update that clears the values named in `managed` but no longer in the spec."""
+        """Return an update that clears the values named in `managed` but no longer in the spec.
+
+        The values in `unmanaged_fields` are kept.
+        """
         live, gone = (
             self.entry,
             managed - self._managed(self.spec.attributes) - self.unmanaged_fields,
@@ -268,7 +274,7 @@ class UserContext(EntryContext[UserSpec]):
     def password_was_ignored(self) -> bool:
         """Whether `status.managed` existed before the steps ran, but did not list the password.
 
-        That happens if passwordPolicy was Ignore, and also after a restore from the recycle bin.
+        That happens if passwordPolicy was Ignore. A restore from the recycle bin can also cause it.
         """
         return self.before is not None and PASSWORD not in self.before
 

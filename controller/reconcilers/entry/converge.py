@@ -54,7 +54,8 @@ Context = EntryContext[Any]
 class Step(Generic[P_contra]):
     """One part of a reconcile, such as setting the fields or the password.
 
-    By default, the failure of a step skips all later steps. The two flags below change that.
+    By default, the failure of a step skips all later steps. The two flags below change that. They
+    do not apply to an unexpected error, or to an error that makes all of lldap unusable.
     """
 
     plan: Callable[[P_contra], Sequence[Change]]
@@ -127,7 +128,8 @@ class EntryReconciler:
                 return self._apply(ctx, kind)
             except UnknownAttribute:
                 # An attribute was deleted from lldap's schema since the last read. Read the schema
-                # again, and retry without that attribute.
+                # again, and retry. An attribute from the spec then waits for its schema, and a
+                # missing owner attribute is added to the schema again.
                 self._reread_schema(ctx)
                 return self._apply(ctx, kind)
 
@@ -135,8 +137,8 @@ class EntryReconciler:
         """Return the changes that `converge` would make, for a dry run.
 
         If there may be something to change, the first dry run of a spec reads the account or group
-        from lldap. Later dry runs take it from the lldap cache, so that a resync does not cost a
-        request for each object in dry-run.
+        from lldap. Later dry runs normally take it from the lldap cache (see `_observe`), so that a
+        resync does not cost a request for each object in dry-run.
         """
         ctx.live = self._look_up(ctx.resource)
         if not self._is_settled(ctx, kind):
@@ -209,7 +211,10 @@ class EntryReconciler:
         return self.ownership.group_in_bin(resource) or named
 
     def _observe(self, ctx: Context) -> None:
-        """Refresh `ctx.live` from lldap for the first dry run of a spec or reconcile-at value.
+        """Refresh `ctx.live` from lldap for the first dry run of a spec.
+
+        A new value of the reconcile-at annotation causes a refresh in every dry run, because a dry
+        run does not mark that value as handled.
 
         If the cache has no entry, look the name up in lldap. A real reconcile does not need that
         request, because its attempt to create the entry fails if the name has just been taken.
@@ -294,7 +299,7 @@ class EntryReconciler:
             LOST_GROUPS: self.owners.restorer.lost_groups(resource, ctx.entry, state),
             "managed": sorted(state.managed & ctx.spec_fields - {ctx.required_field}),
         }
-        # Replace `status.managed` with the list that was saved in the recycle bin.
+        # Rebuild `status.managed` from the list that was saved in the recycle bin.
         resource.status.pop("managed", None)
         if kept := {name: values for name, values in remembered.items() if values}:
             resource.status.update(kept)
@@ -407,10 +412,10 @@ def _plan_ownership(ctx: Context, adoption_state: AdoptionState) -> list[Change]
 
 
 def _plan_steps(ctx: P, steps: Sequence[Step[P]]) -> list[Change]:
-    """Return the planned changes of all steps, for a dry run.
+    """Return the planned changes of the steps, for a dry run.
 
-    If a step raises ReasonedError, list that error after the changes that would still be made. If
-    there are no such changes to show, raise the error.
+    If steps raise ReasonedError, list the first error after the changes that are still planned. If
+    there are no such changes to show, raise that error.
     """
     changes, refusal = list[Change](), None
     for step in steps:

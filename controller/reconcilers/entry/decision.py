@@ -27,12 +27,15 @@ class Action(enum.Enum):
     PROTECT = enum.auto()
     """Keep the account, because it is in a built-in group and the namespace may not change it."""
     IGNORE = enum.auto()
-    """Leave the entry alone, because it is not owned, is built in, or is in the recycle bin."""
+    """Leave the entry alone, because the object does not own it or it is in the recycle bin.
+
+    The operator's own account and the built-in groups are always left alone.
+    """
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class DeletionFacts:
-    """The input of `decide_deletion`, about one account or group and its deleted object."""
+    """The input of `decide_deletion`, about one account or group and its object."""
 
     entry: Entry
     is_owned: bool = True
@@ -51,7 +54,10 @@ class DeletionFacts:
     successor: Resource | None = None
     """The object that can become the new owner right now, or None if there is no such object."""
     suspended_successors: tuple[Resource, ...] = ()
-    """The objects that could become the new owner if they were not paused or in dry-run."""
+    """The candidates for the new owner that are paused or in dry-run.
+
+    An object in dry-run is a candidate only if the successor annotation names it.
+    """
     invitation: Invitation | None = None
     """The object that the successor annotation names, or None without that annotation."""
     retains: bool = False
@@ -67,7 +73,7 @@ class DeletionFacts:
 
 @dataclass(frozen=True, slots=True)
 class Deletion:
-    """The decision about one account or group whose object is being deleted."""
+    """The decision about one account or group whose object is deleted or gives up its ownership."""
 
     entry: Entry
     action: Action
