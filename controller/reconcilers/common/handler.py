@@ -34,7 +34,10 @@ class Effect(enum.Enum):
     NONE = enum.auto()
     """Nothing changes in lldap, so the finalizer can be removed at once."""
     BOOKKEEPING = enum.auto()
-    """Only the operator's own attributes change. The finalizer is removed even if lldap is down."""
+    """No change is essential, so the finalizer is removed even if lldap is down.
+
+    An example is removing the owner attribute from a retained account.
+    """
     ACCESS = enum.auto()
     """The change is essential, such as deleting an account or revoking a membership.
 
@@ -110,7 +113,8 @@ class FinalizingHandler:
         """Make lldap match the spec, unless the operator is backing off from this object.
 
         The operator backs off when another writer keeps reverting its changes in lldap. During the
-        back-off, the difference is reported in the status instead of being repaired.
+        back-off, the difference is normally reported in the status instead of being repaired.
+        `report_back_off` lists the exceptions.
         """
         try:
             if (seconds := self.queues.deferred_seconds(resource)) and (

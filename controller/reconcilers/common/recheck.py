@@ -2,7 +2,8 @@
 
 An lldap session stays valid after its account has lost access. A person who is still logged in
 could set a new password, and a former admin could rejoin lldap_admin. These checks find such a
-change even if lldap is polled rarely or not at all.
+change even if lldap is polled rarely or not at all. They find a new password only with lldap 0.6.3
+or later, because earlier versions do not report when a password was changed.
 """
 
 from collections.abc import Callable

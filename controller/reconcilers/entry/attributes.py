@@ -45,7 +45,7 @@ def shape_of(spec: AttributeSchemaSpec) -> AttributeSchema:
 def declares(resource: Resource, live: AttributeSchema) -> bool:
     """Return whether an LldapAttributeSchema has the same type and flags as lldap's attribute.
 
-    The caller has already matched the name and the target. This runs for each attribute of each
+    The caller has already matched the name and the target. This can run for each attribute of each
     account at every resync, so it reads the raw spec instead of parsing it.
     """
     spec = resource.spec
@@ -64,7 +64,7 @@ class DesiredAttributes:
     values: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     """The values that lldap should have, by attribute name."""
     cleared: frozenset[str] = frozenset()
-    """The attributes that have an empty value in the spec, and so are removed in lldap."""
+    """The attributes that lldap should not have, because the spec sets them to `[""]`."""
     missing: Mapping[str, str] = field(default_factory=dict)
     """The attributes that have no usable schema yet, each with advice on how to fix that."""
     schemas: Mapping[str, AttributeSchema] = field(default_factory=dict)
@@ -73,7 +73,10 @@ class DesiredAttributes:
     They are kept here because the schema in the lldap cache can change during a reconcile.
     """
     invalid: ReasonedError | None = None
-    """The error for the first value that lldap would reject, or None if there is no such value."""
+    """The error for the first value that was found to be invalid, or None if none was found.
+
+    Only attributes with a usable schema are checked. If this is set, the other fields are empty.
+    """
 
     @property
     def names(self) -> frozenset[str]:
@@ -85,8 +88,8 @@ class DesiredAttributes:
     ) -> tuple[dict[str, tuple[str, ...]], tuple[str, ...]]:
         """Return the attribute values to write to lldap, and the attribute names to remove.
 
-        An attribute is removed if its value in the spec is empty, or if this object set it earlier
-        (`managed`) and the spec no longer has it. Other attributes in lldap are left alone.
+        An attribute is removed if it is in `cleared`, or if this object set it earlier (`managed`)
+        and the spec no longer has it. Other attributes in lldap are left alone.
         """
         insert = {
             name: texts
@@ -98,7 +101,7 @@ class DesiredAttributes:
         return insert, tuple(sorted(name for name in dropped if name in live))
 
     def raise_if_invalid(self) -> None:
-        """Raise a ReasonedError with reason InvalidValue if lldap would reject a value."""
+        """Raise a ReasonedError with reason InvalidValue if a value was found to be invalid."""
         if self.invalid is not None:
             raise self.invalid
 
@@ -189,7 +192,7 @@ class AttributeResolver:
         return stored is not None and equal(schema, texts, stored)
 
     def _entry(self, target: Target, resource: Resource) -> Entry | None:
-        """Return the object's account or group from the lldap cache.
+        """Return the cached account or group that the object refers to, without checking its owner.
 
         A group is looked up by id first, because it may still have its name from before a rename.
         """
@@ -245,11 +248,11 @@ class AttributeResolver:
 
 
 def _is_failing(schema: Resource) -> bool:
-    """Return whether an LldapAttributeSchema is Ready=False for a reason other than an outage.
+    """Return whether an LldapAttributeSchema is Ready=False, ignoring two reasons.
 
-    After an lldap outage or a refused login, the informer cache still shows that reason for a
-    moment. The reason says nothing about the attribute, so users and groups do not wait for it to
-    clear.
+    After an lldap outage or a refused login, the informer cache still shows LldapUnavailable or
+    Forbidden for a moment. These reasons say nothing about the attribute, so users and groups do
+    not wait for them to clear.
     """
     ready = ready_of(schema.status)
     is_outage = ready.get("reason") in {Reason.LLDAP_UNAVAILABLE, Reason.FORBIDDEN}
@@ -264,7 +267,7 @@ def _reason(schema: Resource) -> str:
 def _is_empty(schema: AttributeSchema, texts: tuple[str, ...]) -> bool:
     """Return whether `texts` stands for an unset attribute.
 
-    Raises a ReasonedError with reason InvalidValue if lldap would reject the value.
+    Raises a ReasonedError with reason InvalidValue if `lldap.values.parse` rejects the value.
     """
     try:
         return parse(schema, texts) is None
