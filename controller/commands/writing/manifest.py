@@ -29,14 +29,15 @@ LARGEST_OBJECT: Final = 1_000_000
 It leaves room for managedFields and the status within etcd's limit of 1.5 MiB.
 """
 
-# A string is written without quotes if it matches _PLAIN and is not in _WORDS. The leading letter
-# rules out numbers and dates. YAML 1.1 would parse the _WORDS as booleans or null.
+# A string is written without quotes if it matches _PLAIN and its lower-case form is not in _WORDS.
+# The leading letter rules out numbers and dates. YAML 1.1 would parse the _WORDS as booleans or
+# null.
 _PLAIN: Final = re.compile(r"[A-Za-z][A-Za-z0-9._/@+-]*", re.ASCII)
 _WORDS: Final = frozenset({"true", "false", "yes", "no", "on", "off", "null", "y", "n"})
 
 
 class Commented(str):
-    """A string that is followed by a `# comment` when it is written to a YAML manifest."""
+    """A string that is followed by a `# comment` when `block_lines` writes it as a field value."""
 
     __slots__ = ("comment",)
     comment: str
@@ -180,7 +181,8 @@ def _dropped(kind: Kind, spec: dict[str, Any], path: str) -> str:
     found = _PATH.fullmatch(path)
     assert found is not None, "every path of a spec begins with spec."
     name, index = found.groups()
-    # An error without an index means that the list is too long, so drop the last attribute.
+    # An error without an index concerns the whole list, such as its length. Drop the last attribute
+    # in that case.
     if name == "attributes":
         entry = spec[name].pop(-1 if index is None else int(index))
         return f"attribute {quoted(entry['name'])}"

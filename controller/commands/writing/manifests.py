@@ -69,9 +69,10 @@ class Content:
     The groups in `groups_without_manifest` get no LldapGroup. Their memberships are still declared,
     unless `omitted_memberships` lists them.
 
-    `passwords` maps a username to the password for its Secret. The value b"" produces an empty
+    `passwords` maps a username to the password for its Secret. The value b"" asks for an empty
     Secret to fill in by hand. None produces only a reference to a Secret that must be created by
-    hand. An account that is not listed gets a policy that leaves its password alone.
+    hand. An account that is not listed gets a policy that leaves its password alone, unless
+    `restored` has another policy for it.
 
     `includes` maps a group to the names for its spec.includeGroups. `has_all_memberships` is True
     if the source declares every membership of its users, as a bootstrap folder does.
@@ -93,7 +94,7 @@ class Content:
     """For each group, the namespaces that spec.allowedNamespaces must list to keep its members."""
     live_objects: LiveObjects = field(default_factory=LiveObjects)
     once_created: Collection[str] = ()
-    """The uuids of the accounts and groups that an operator has created."""
+    """The uuids of the selected accounts and groups that an operator has created."""
     taken_names: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
     """The object names that are in use in the default namespace for new objects, by kind.
 
@@ -105,8 +106,8 @@ class Content:
     """Whether the operator's guard against mass deletion is enabled.
 
     With True or False, new manifests for users, groups and attributes state their deletionPolicy
-    explicitly. `adopt` sets this field, and so does `disable` when it adopts an account. The field
-    is None for `export` and `import-bootstrap`.
+    explicitly, except those for built-in groups. `adopt` sets this field, and so does `disable`
+    when it adopts an account. The field is None for `export` and `import-bootstrap`.
     """
     whole: Directory | None = None
     """All of lldap, including entries that were not selected. None for a bootstrap folder."""
@@ -137,7 +138,7 @@ class Content:
 
     @property
     def members(self) -> dict[str, frozenset[str]]:
-        """The usernames of each selected group's members, keyed by the normalized group name."""
+        """The members that `directory` lists for each group, keyed by the normalized group name."""
         return {group_key(group.display_name): group.members for group in self.directory.groups}
 
 
@@ -338,7 +339,7 @@ class _ManifestBuilder:
     def secrets(self, users: Mapping[str, Manifest]) -> Iterator[Manifest]:
         for key, user in users.items():
             password = self._content.passwords.get(key)
-            # Skip the Secret if the LldapUser in the cluster has a generated password. An empty
+            # Skip the Secret if the LldapUser in `user.replaces` has a generated password. An empty
             # Secret would take the place of the Secret that the operator writes.
             is_generated = user.replaces and user.replaces.spec.get("passwordPolicy") in GENERATING
             if password is not None and not is_generated:
@@ -372,8 +373,9 @@ class _ManifestBuilder:
     ) -> Iterator[Manifest]:
         """Yield the object's manifest, or report why it gets none.
 
-        It gets none if the API server would reject it, or if an unreadable file in the output
-        folder (such as an encrypted file) seems to declare it already.
+        It gets none if `fit` cannot make it valid. It also gets none if the output folder has no
+        readable manifest for it, but an unreadable file (such as an encrypted one) seems to declare
+        it.
         """
         namespace = namespace or self._namespace_of(kind, spec)
         live, sought = None, {"kind": kind.kind, "spec": spec}

@@ -87,6 +87,8 @@ class Merger:
 
         Remove the profile fields and set profilePolicy. Without that policy, the operator would
         delete the values of the removed fields from lldap.
+
+        The spec is returned unchanged if `is_convertible` is False for it.
         """
         if not is_convertible(spec):
             return spec

@@ -8,7 +8,8 @@ from typing import Final
 
 # The maximum length of an object name that is derived from one lldap name, not counting its hash
 # suffix. An LldapMembership's name joins a user's name, a group's name and up to three hashes.
-# These limits keep that name within Kubernetes' 253 characters, and its file name within 255.
+# If both names were derived here, these limits keep the joined name within Kubernetes' 253
+# characters, and its file name within 255.
 LONGEST: Final = 80
 LONGEST_OF_USERS: Final = 64
 
@@ -32,8 +33,8 @@ class ObjectNames:
     ) -> None:
         """Set the rules for the object names that this instance assigns.
 
-        `kind` is a fallback word, such as "group". It replaces an lldap name that has no character
-        that Kubernetes allows, so the group "???" gets the object name `group-<hash>`.
+        `kind` is a fallback word, such as "group". It replaces an lldap name that is reduced to
+        nothing, so the group "???" gets the object name `group-<hash>`.
 
         `reserved` holds the object names that are already in use. For example, {"ben": "benjamin"}
         means that only the lldap name "benjamin" may get the object name "ben". The value ""

@@ -73,7 +73,8 @@ class Folder:
     def check(self) -> None:
         """Create the folder if necessary, and raise OutputError if it is not writable.
 
-        Call this before reading lldap, so that a wrong path fails early.
+        Call this before reading lldap, so that a wrong path fails early. If the path is a single
+        manifest file, nothing is checked.
         """
         if self._path in self.existing.files:
             return
@@ -87,7 +88,8 @@ class Folder:
     def write(self, manifests: Sequence[Manifest], content: Content) -> None:
         """Create files for new manifests, update the existing files, and print a summary.
 
-        A dry run only prints the summary. Raise OutputError if a file cannot be read or written.
+        A dry run writes no file. Objects that cannot be edited safely are reported and skipped.
+        Raise OutputError if a file that is needed cannot be read, or if writing a file fails.
         """
         merger = Merger(content)
         created: dict[Path, Manifest] = {}
@@ -143,7 +145,8 @@ class Folder:
     def edit(self, written: ExistingManifest, wanted: dict[str, Any]) -> bool:
         """Change an object in its file to `wanted`, and return whether there was a difference.
 
-        Raise OutputError if the file cannot be edited, or if a field to change holds a variable.
+        Raise OutputError if the file cannot be edited, or if a spec field to change is a string
+        that holds a variable.
         """
         if wanted == written.body:
             return False
