@@ -58,7 +58,8 @@ class Manager:
 
     Every replica serves metrics and probes, reads the cluster's id, starts the informers, and joins
     the leader election. Only the leader then connects to lldap and starts the workers. A standby
-    replica keeps its informer caches filled, and sends no requests to lldap.
+    replica keeps its informer caches filled, and sends no requests to lldap. If leader election is
+    turned off, the replica acts as the leader.
 
     Call `run` once, from one thread. The liveness and readiness checks are thread-safe.
     """

@@ -272,7 +272,7 @@ class Operator:
         )
 
     def _report_outage(self) -> float:
-        """Enqueue the LldapGroup of lldap_admin when an outage of lldap has a new message.
+        """Enqueue the LldapGroup of lldap_admin when a lasting outage of lldap has a new message.
 
         The reconcile writes that message into the LldapGroup's status, where the `doctor` command
         reads it.
@@ -284,18 +284,19 @@ class Operator:
         return math.inf
 
     def _gate_opened(self, waiting: Collection[WorkKey]) -> None:
-        """Enqueue every object, now that lldap is usable.
+        """Enqueue every object of this instance, now that lldap is usable.
 
         The objects in `waiting`, which were blocked by the outage, are enqueued after a short
         delay. One of their requests may have tripped the circuit breaker. Without the delay, that
-        request could trip it again before any other object was reconciled.
+        request could trip it again before any other object was reconciled. The LldapGroups of
+        lldap's built-in groups are enqueued at once, even if they waited.
         """
         for kind, key in waiting:
             self.queues[kind].add_after(key, WAITED_SECONDS, PRIORITY_WAITED)
         self.compare_all(but=waiting)
 
     def compare_all(self, but: Collection[WorkKey] = ()) -> None:
-        """Enqueue all objects except the keys in `but`, and all entries in the recycle bin.
+        """Enqueue this instance's objects except the keys in `but`, and its recycle bin's entries.
 
         The priority is low, so that objects which people have just changed are reconciled first.
         The keys of the LldapGroups for lldap's built-in groups are always enqueued, so that a
@@ -331,7 +332,7 @@ class Operator:
         return not any(resource.recorded for kind in KINDS for resource in cache.all(kind))
 
     def states(self) -> dict[tuple[str, str, str], int]:
-        """Count the objects by kind and by the status and reason of Ready, for metrics."""
+        """Count this instance's objects by kind and by Ready's status and reason, for metrics."""
         return Counter(
             (resource.kind, str(ready.get("status", "Unknown")), str(ready.get("reason", "")))
             for resource in self._served()

@@ -23,7 +23,7 @@ SESSIONS_REMAIN: Final = {
 }
 """The message for each cause that can keep the operator from ending an account's sessions.
 
-The keys are the values of `PasswordRecord.sessions`.
+The keys are the non-empty values of `PasswordRecord.sessions`.
 """
 
 
@@ -115,7 +115,11 @@ def judge_password(facts: LoginFacts) -> PasswordVerdict:
 
 
 def describe_obstacles(facts: LoginFacts) -> str:
-    """Return text for the Ready message if a password reset had no effect or would fail, or ""."""
+    """Return text for the Ready message about problems with a password reset, or "".
+
+    The text reports a reset that was ignored, interrupted or undone. It also says if a reset would
+    fail because the spec names a Secret that was not generated for this account.
+    """
     notes = [describe_result(facts, facts.reset_result)]
     if facts.sets_once and facts.is_secret_foreign and not facts.has_generated_secret:
         notes.append(
@@ -185,8 +189,9 @@ def _how_to_get_password(facts: LoginFacts) -> str:
 def how_to_generate(facts: LoginFacts) -> str:
     """Return advice on how to get a generated password for the account.
 
-    The advice includes a reset unless the account is known to have no password, because a change to
-    GenerateOnce alone leaves an existing password as it is.
+    The advice includes a reset, because a change to GenerateOnce alone leaves an existing password
+    as it is. The reset is left out if the account does not exist yet, or if lldap's password date
+    confirms that the account has no usable password.
     """
     message = "set passwordPolicy to GenerateOnce"
     # A dry run uses a placeholder without a uuid for an account that does not exist yet.

@@ -46,14 +46,15 @@ _WAIT_FOR_DELETION = "That object is being deleted: wait, or see what its condit
 class AdoptionState(enum.Enum):
     """How an object gets, or already owns, the lldap account or group that its spec names."""
 
-    # lldap has no account or group of that name, so the operator creates it.
+    # lldap has no account or group of that name, and no other object has priority for the name.
     FREE = enum.auto()
     # The owner attribute in lldap already names this object.
     OURS = enum.auto()
     # The owner attribute in lldap is missing or outdated, but the object's signed status shows that
     # it owns the account or group.
     UNMARKED = enum.auto()
-    # The account or group last belonged to an object of the same namespace, which is gone.
+    # The account or group last belonged to an object of the same namespace, which is gone or has
+    # given it up.
     TAKE_BACK = enum.auto()
     # The account or group is in the recycle bin, and this object may restore it.
     RESTORE = enum.auto()
@@ -86,7 +87,8 @@ class AdoptionRules:
     def adoption_state(self, resource: Resource, entry: Entry | None) -> AdoptionState:
         """Return whether the object creates, adopts, restores or already owns its lldap entry.
 
-        `entry` is the account or group that the spec names, or None if lldap has none.
+        `entry` is the account or group that was found for the object, or None if lldap has none. A
+        group can have another name than the spec, for example before it is renamed.
 
         Raises ReasonedError with the reason Conflict or NotAdopted if the object may not own the
         entry. Raises the REST client's error if the API server cannot confirm that the previous
@@ -120,7 +122,8 @@ class AdoptionRules:
         """Raise a Conflict error if another object of this instance wins the same name in lldap.
 
         The current owner wins. If there is none, `rank_candidates` chooses among the objects that
-        may create or adopt the account or group.
+        may create or adopt the account or group. That choice leaves out other objects that are
+        being deleted or in dry-run.
         """
         lldap_name = lldap_name_of(resource)
         competitors = [
@@ -150,10 +153,9 @@ class AdoptionRules:
             )
 
     def retry_after(self, entry: Entry) -> float | None:
-        """Return the seconds to wait if the lldap entry's name will soon be free, or else None.
+        """Return the seconds to wait if the lldap entry's owner is giving up the name, or None.
 
-        The name becomes free when the owning object is being deleted or now has another name in its
-        spec.
+        That is so if the owning object is being deleted or now has another name in its spec.
         """
         owner = self._ownership.owner(entry)
         leaving = owner is not None and (owner.deleting or lldap_name_of(owner) != name_of(entry))
@@ -178,7 +180,7 @@ class AdoptionRules:
             raise other_person_error(resource, entry)
 
     def _may_take_back(self, resource: Resource, entry: Entry) -> bool:
-        """Return whether the lldap entry last belonged to an object of the same namespace.
+        """Return whether the entry's last owner was of this instance and in the same namespace.
 
         A group may have been renamed to a reserved name (`lldap_...`) since then. Such a group is
         only taken back if its owner attribute has this object's namespace and name.
@@ -192,8 +194,8 @@ class AdoptionRules:
     def _raise_if_owned(self, resource: Resource, entry: Entry) -> None:
         """Raise a Conflict error if the lldap entry belongs to, or is reserved for, another owner.
 
-        The check passes if the owner attribute is missing, names an object that no longer exists,
-        or is an invitation for this object.
+        The check passes if the owner attribute is missing, names an object that is known to be gone
+        (see `Ownership.dead`), or is an invitation for this object.
         """
         match owner_attr := parse_owner(entry.attributes):
             case OwnerAttribute() if not self._ownership.dead(kind_of(entry), owner_attr):
@@ -220,7 +222,8 @@ class AdoptionRules:
         self, resource: Resource, entry: Entry, owner_attr: OwnerAttribute
     ) -> ReasonedError:
         label, foreign = describe_entry(entry), owner_attr.cluster != self._settings.cluster
-        # The attribute names this object, but was written while another instance managed it.
+        # The attribute has this object's namespace and name. That normally means that it was
+        # written while another instance managed the object.
         if owner_attr.key == resource.key and not foreign:
             return fail(
                 Reason.CONFLICT,
@@ -279,7 +282,8 @@ def with_invitation(beginning: str, settings: Settings, resource: Resource) -> s
 
     An admin can run a command or set the owner attribute by hand. If both instructions do not fit
     into a condition's message, only one is given, because an overlong message is cut in the middle.
-    If the names are so long that neither fits, the message ends with just the attribute's value.
+    If the names are so long that neither fits, a shorter instruction names just the attribute and
+    its value.
     """
     kind = kind_of(resource)
     command = invite_command(kind, lldap_name_of(resource), resource.key, settings.instance)

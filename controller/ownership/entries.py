@@ -86,7 +86,7 @@ def is_built_in(group: str) -> bool:
 
 
 def is_disabled_address(email: str) -> bool:
-    """Return whether the address is a placeholder that the operator gives to disabled accounts."""
+    """Return whether the address has the domain of the placeholders for locked-out accounts."""
     return email.endswith(DISABLED_DOMAIN) and email.count("@") == 1
 
 

@@ -1,12 +1,12 @@
 """Defines the lldap attribute `kubernetes-former-owner`, which records an entry's last owner.
 
-An account or group is *retained* when its object is deleted and the entry stays in lldap. The
-attribute is a list that can have these values:
+An account or group is *retained* when its object is deleted or moves to another instance, and the
+entry stays in lldap without an owner. The attribute is a list that can have these values:
 
 - The last owner attribute of a retained entry, so that the same namespace can adopt it again.
 - `email <address>`: the last spec.email of a retained account.
 - `deleted-at <time>`: when the object of a retained entry was deleted. The guard against mass
-  deletion reads this time.
+  deletion reads this time. It is recorded only while that guard is on.
 - `taken-from <namespace>`: the account was adopted from that namespace without an invitation.
   This matters because the account's previous user may still have a refresh token.
 - `from-cluster <id>`: the previous cluster, if the account was taken from a namespace of the same
@@ -92,7 +92,7 @@ def former_emails(entry: Entry) -> set[str]:
 
 
 def is_retained(entry: Entry) -> bool:
-    """Return whether a deleted object left the entry in lldap, with no new owner or invitation."""
+    """Return whether the entry records a former owner, and has no new owner or invitation."""
     noted = map(parse, entry.attributes.get(FORMER_OWNER_ATTRIBUTE, ()))
     return parse_owner(entry.attributes) is None and any(
         isinstance(each, OwnerAttribute) for each in noted
@@ -100,7 +100,10 @@ def is_retained(entry: Entry) -> bool:
 
 
 def former_owner(resource: Resource, entry: Entry) -> OwnerAttribute | None:
-    """Return the owner that the lldap entry had before `resource`, or None if none is recorded."""
+    """Return the owner that the lldap entry had before `resource`, or None if none is recorded.
+
+    For an entry in the recycle bin, the result can also name `resource` itself.
+    """
     owner_attr = parse_owner(entry.attributes)
     if isinstance(owner_attr, OwnerAttribute) and (
         owner_attr.uid != resource.uid or recycle_state(entry)
@@ -110,7 +113,7 @@ def former_owner(resource: Resource, entry: Entry) -> OwnerAttribute | None:
 
 
 def noted_owner(entry: Entry) -> OwnerAttribute | None:
-    """Return the deleted object that `kubernetes-former-owner` names on the entry, or None."""
+    """Return the former owner that `kubernetes-former-owner` names on the entry, or None."""
     noted = map(parse, entry.attributes.get(FORMER_OWNER_ATTRIBUTE, ()))
     return next((each for each in noted if isinstance(each, OwnerAttribute)), None)
 

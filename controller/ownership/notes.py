@@ -30,7 +30,7 @@ def notes_of(admins: Group) -> Notes:
 
 
 def find_deleted(admins: Group, instance: str, username: str, email: str) -> str:
-    """Return the uuid of the deleted account with this username and address, or "" if none."""
+    """Return the uuid from the deletion note for this username and address, or "" without one."""
     if not (notes := notes_of(admins)):
         return ""
     prefix = _deleted_prefix(admins, instance, username, email)
@@ -38,7 +38,11 @@ def find_deleted(admins: Group, instance: str, username: str, email: str) -> str
 
 
 def with_deleted(admins: Group, instance: str, username: str, email: str, uuid: str) -> Notes:
-    """Return the notes of lldap_admin, plus a note that this account was deleted in lldap."""
+    """Return the notes of lldap_admin, with a note that this account was deleted in lldap.
+
+    It replaces an earlier note for the same username and address. Only the newest MAX_NOTES notes
+    are kept.
+    """
     return _with_note(admins, _deleted_prefix(admins, instance, username, email), uuid)
 
 
@@ -51,7 +55,11 @@ def without_account(admins: Group, uuid: str) -> Notes:
 
 
 def was_last_admin(admins: Group, user: User) -> bool:
-    """Return whether the operator removed the account from lldap_admin as the last admin."""
+    """Return whether a note names the account as the last admin.
+
+    The operator writes that note before it removes the last admin from lldap_admin, but only if the
+    guard against mass deletion is on and the account is not disabled.
+    """
     return _LAST_ADMIN + user.uuid in notes_of(admins)
 
 
