@@ -52,7 +52,7 @@ def decide_lock(facts: LoginFacts) -> LockAction | None:
 def revoking_record(facts: LoginFacts) -> PasswordRecord:
     """Return the password record to write at the start of a lock-out.
 
-    If the account has never had a password, the record keeps that fact in `was`, so that the
+    If the account is in the stage NONE or DUE, the record keeps that stage in `was`, so that the
     account can still get its first password when it is enabled again.
     """
     record = facts.record

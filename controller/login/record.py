@@ -6,8 +6,8 @@ So the operator writes its intent into the attribute `kubernetes-password-state`
 first password or locks an account out. The record is stored in lldap, so it survives a restore of
 the Kubernetes objects.
 
-Any LDAP client can read the attribute, so it holds nothing secret. People can also remove it from
-their own account, so a missing record must never allow more than an existing record would.
+LDAP searches show the attribute, so it holds nothing secret. People can also remove it from their
+own account, so a missing record must never allow more than an existing record would.
 """
 
 import enum
@@ -35,10 +35,13 @@ GENERATING: Final = frozenset({PasswordPolicy.GENERATE, PasswordPolicy.GENERATE_
 
 
 class Stage(enum.StrEnum):
-    """The state of an account's password, which is stored as the first word of the record."""
+    """The state of an account's password, which is stored as the first word of the record.
+
+    A stored stage can be out of date, for example after a person has set a password in lldap.
+    """
 
     NONE = "none"
-    """The account has no password, and the operator is not about to set a password."""
+    """The account has no usable password. A change of the policy can make a first password due."""
     DUE = "due"
     """The operator still has to set the account's first password."""
     RESET = "reset"
@@ -76,7 +79,10 @@ class ResetResult(enum.StrEnum):
     """The value was ignored because the policy is neither InitialOnly nor GenerateOnce."""
     INTERRUPTED = "interrupted"
     UNDONE = "undone"
-    """The reset was done, but lldap's database was then restored from an older backup."""
+    """The reset was done, but then went missing from the password record.
+
+    For example, lldap's database was restored from an older backup.
+    """
 
 
 _STAGES: Final = frozenset(Stage)
@@ -93,9 +99,12 @@ class PasswordRecord:
 
     stage: Stage
     by: str = ""
-    """The uid of the LldapUser that created the account, or last set or verified its password."""
+    """The uid of the LldapUser that created the account, or last set or verified its password.
+
+    Enabling an account into the stage NONE or DUE counts as creating it. Empty means unknown.
+    """
     date: str = ""
-    """The time of the last password change that lldap reported when the stage was recorded.
+    """The password date (see `password_date`) to which the stage refers.
 
     Some stages, such as MANAGED, store no date. `is_outdated` treats an empty date as the time at
     which the account was created.
@@ -103,9 +112,9 @@ class PasswordRecord:
     was: str = ""
     """An earlier stage that later decisions need, or empty.
 
-    - During a lock-out, it is NONE or DUE if the account had no password before.
+    - During a lock-out, NONE or DUE means that the account had no usable password before.
     - In the stage SETTING, it is RESET if the password is being set for a reset.
-    - In the stage UNKNOWN, it is FIRST if the operator had set a first password.
+    - In the stage UNKNOWN, FIRST means that the account seems to have got its first password.
     """
     resets: tuple[str, ...] = ()
     """The digests of the recent values of the annotation reset-password-at, oldest first."""
@@ -116,7 +125,8 @@ class PasswordRecord:
     invalid: str = ""
     """The date of the password that stopped working because lldap's private key changed.
 
-    Empty means that the operator has seen no such change.
+    It is empty if no such change is recorded. It is cleared when the operator finds that the
+    password was replaced or the former key is back.
     """
     secret: str = ""
     """The resourceVersion of the generated Secret when its password was last verified.
@@ -234,7 +244,7 @@ def has_exact_date(user: User) -> bool:
 
 
 def is_password_revoked(user: User) -> bool:
-    """Return whether a lock-out has replaced the password, and lldap shows no change since."""
+    """Return whether the record's stage is REVOKED, and lldap shows no password change since."""
     record = read_record(user)
     return record is not None and record.stage is Stage.REVOKED and not record.is_outdated(user)
 

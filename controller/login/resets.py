@@ -1,7 +1,7 @@
 """Decides the result of each value of the annotation reset-password-at, and explains it.
 
-A value either resets the password or is ignored for a stated cause. The password record stores the
-digests of the recent values and the result of the newest value.
+A value either starts a reset of the password or is ignored for a stated cause. The password record
+stores the digests of the recent values and the result of the newest value.
 """
 
 from dataclasses import replace

@@ -35,11 +35,14 @@ class PasswordStatus:
     """A view of the password fields in an LldapUser's status. Writes change the given dict."""
 
     hash = _Field[str]("passwordHash")
-    """The digest of the Secret's password when it was last verified, or None if unverified."""
+    """The digest of the Secret's password when it was last verified, or None.
+
+    The policy InitialOnly verifies its first password without storing a digest.
+    """
     secret = _Field[Object]("passwordSecret")
     """The uid and resourceVersion of the Secret when its password was last verified.
 
-    None means that the Secret has to be read again.
+    If it is None, the Secret has to be read again before its password counts as verified.
     """
     date = _Field[str]("passwordModifiedDate")
     """The time of the last password change that lldap reported when the password was verified.
@@ -49,19 +52,24 @@ class PasswordStatus:
     releases, which do not read the password record, from setting a first password.
     """
     revoked_date = _Field[str]("passwordRevokedDate")
-    """The time at which a lock-out replaced the password, or None if no lock-out is confirmed."""
+    """The account's password date when this LldapUser confirmed a lock-out, or None.
+
+    lldap before 0.6.3 reports no password date, so the account's creation time is stored there. The
+    field can remain after the account is enabled, while it still has the lock-out's password.
+    """
     state = _Field[str]("passwordState")
-    """A value of PasswordState, or None until the LldapUser has found or created its account."""
+    """A value of PasswordState, or None until a reconcile has handled the account's password."""
     server_key = _Field[str]("passwordServerKey")
     """The fingerprint of the lldap private key that the password needs.
 
-    The password record holds the same value. For an account without a record, this is the only
-    copy.
+    The password record normally holds the same value. For an account without a record, this is the
+    only copy.
     """
     invalid_date = _Field[str]("passwordInvalidDate")
     """The date of the password that stopped working because lldap's private key changed.
 
-    None means that the operator has seen no such change.
+    It is None if no such change is recorded. It is cleared when the operator finds that the
+    password was replaced or the former key is back.
     """
     reset_at = _Field[str]("passwordResetAt")
     """The value of the annotation reset-password-at once that reset is done, or else None."""
@@ -73,7 +81,8 @@ class PasswordStatus:
     replaced_at = _Field[str]("passwordReplacedAt")
     """The time at which the policy Generate replaced the password because its Secret was lost.
 
-    None means that this has not happened.
+    It is set only if this LldapUser had not verified the account's password before, as after a
+    rebuild of the cluster. Deleting the Secret later to get a new password does not set it.
     """
     binding = _Field[Object]("binding")
     """A reference `{"name": ...}` to the generated Secret, or None if none is maintained."""
@@ -120,7 +129,10 @@ class PasswordStatus:
             self.forget_verification()
 
     def forget_account(self) -> None:
-        """Clear the password and lock-out fields, because they describe another lldap account."""
+        """Clear the password and lock-out fields that describe another lldap account.
+
+        `binding`, `replaced_at` and status.disabledBy are kept.
+        """
         self.hash = self.secret = self.date = self.revoked_date = self.state = None
         self.server_key = self.invalid_date = self.reset_at = self.resets = None
         self.fields.pop(LOST_GROUPS, None)

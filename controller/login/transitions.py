@@ -48,7 +48,7 @@ class Transition(enum.Enum):
     """
     ENABLE_WITHOUT_PASSWORD = enum.auto()
     ENABLE_AS_FOUND = enum.auto()
-    """The account is enabled and keeps its current password, which the person may still know."""
+    """The account is enabled without a reset, although the person may know its password."""
 
 
 # In these sets of stages, None stands for an account without a password record. For example, the
