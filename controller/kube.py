@@ -13,7 +13,7 @@ __all__ = ["GROUP_PATH", "Kube"]
 
 
 class Kube(client.Kube):
-    """A Kubernetes client that also records each object that it writes in `own_writes`."""
+    """A client that also records in `own_writes` each custom object that it creates or patches."""
 
     def __init__(self, rest: RestClient, own_writes: OwnWrites) -> None:
         super().__init__(rest)

@@ -29,7 +29,7 @@ def converged(reason: str, message: str) -> Outcome:
 
 
 def progressing(reason: str, message: str) -> Outcome:
-    """Report that nothing failed, but that the external state does not match the spec yet."""
+    """Report that nothing failed, but the external state is not yet verified to match the spec."""
     return Outcome(False, reason, message)
 
 

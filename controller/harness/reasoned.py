@@ -50,7 +50,10 @@ def fail(reason: str, message: str, *, after: float | None = None) -> ReasonedEr
 
 
 def fail_requeue(reason: str, message: str) -> ReasonedError:
-    """Return an error that is retried after `Cadences.transient` seconds, whatever its reason."""
+    """Return an error to raise from a handler, with the retry delay `Cadences.transient`.
+
+    That delay overrides the retry rule for `reason`.
+    """
     return ReasonedError(reason, message, requeue_transient=True)
 
 

@@ -31,7 +31,7 @@ _LOG = logging.getLogger("controller.harness.harness")
 
 
 def dry_run_message(words: str, annotation: str) -> str:
-    """Return the Ready message of a dry run. The caller cuts it to the maximum length."""
+    """Return the Ready message of a dry run, without cutting it to the maximum length."""
     return f"dry-run: {words}. Remove the annotation {annotation} to end the dry run"
 
 
@@ -126,7 +126,7 @@ class Reporter:
     def dry_run_failure(self, resource: Resource, error: Exception) -> Result:
         """Report in a dry run that a real reconcile would fail with `error`.
 
-        The dry run is repeated at the time when the real reconcile would be retried.
+        The dry run is repeated according to the retry rule for that error.
         """
         failure = self.explain(resource, error)
         retry = replace(self._retry(self._rule(resource, failure), None), terminal=False)

@@ -11,9 +11,9 @@ _OFF = frozenset({"", "0", "f", "false", "n", "no", "off"})
 class Resource:
     """A Kubernetes object, together with the status that the current reconcile will write.
 
-    `raw` and `metadata` are shared with the informer cache, and must not be modified. `status` is a
-    shallow copy of the stored status, so replace its values instead of editing them in place. A
-    Resource is not thread-safe.
+    `raw` and `metadata` may be shared with the informer cache, and must not be modified. `status`
+    is a shallow copy of the stored status, so replace its values instead of editing them in place.
+    A Resource is not thread-safe.
     """
 
     __slots__ = ("_recorded", "metadata", "raw", "status")
@@ -41,7 +41,7 @@ class Resource:
 
     @property
     def key(self) -> str:
-        """The object's key in a work queue, in the form `namespace/name`."""
+        """The object's `namespace/name`, which is the work queue key of a namespaced object."""
         return f"{self.namespace}/{self.name}"
 
     @property
@@ -107,10 +107,9 @@ class Resource:
 
     @property
     def recorded(self) -> Object:
-        """The status as stored on the API server, without this reconcile's unwritten changes.
+        """The status as last received from the API server, without any unwritten changes.
 
-        It is empty until an operator has written a status. The CRD's default status counts as
-        empty.
+        It is empty if the object has no status, or only the CRD's default status.
         """
         return self._recorded
 
@@ -130,12 +129,12 @@ class Resource:
 def is_on(word: str | None) -> bool:
     """Return whether the value of a pause or dry-run annotation switches that mode on.
 
-    Any value counts as on, except "", "false", "no" and the like. Both modes stop the operator from
-    making changes, so on is the safe reading of an unexpected value.
+    Any value counts as on, except "", "false", "no" and the like. Both modes hold back changes to
+    the external system, so on is the safe reading of an unexpected value.
     """
     return word is not None and word.strip().casefold() not in _OFF
 
 
 def _is_crd_default(status: Object) -> bool:
-    """Return whether the status has only the CRD's default condition, which is dated 1970."""
+    """Return whether the only condition in the status is the CRD's default, which is dated 1970."""
     return [each.get("lastTransitionTime") for each in status.get("conditions") or ()] == [_EPOCH]

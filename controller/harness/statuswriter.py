@@ -72,7 +72,8 @@ class StatusWriter:
         """Write `resource.status` if it has changed, and return whether a write was needed.
 
         After a conflict, the object is read again and the write is retried once, unless the spec
-        has changed. Raises ObjectGone, StaleObject and the errors of the REST client.
+        has changed or the deletion has begun. Raises ObjectGone, StaleObject, NoStatusSubresource
+        and the errors of the REST client.
         """
         # Compare the whole status first, because that is cheap and most reconciles change nothing.
         if resource.status != resource.recorded:

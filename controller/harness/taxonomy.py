@@ -9,7 +9,7 @@ class Disposition(enum.Enum):
     """How a failed reconcile is retried."""
 
     TERMINAL = "Terminal"
-    """Retry after a long interval, because the failure lasts until its cause is fixed."""
+    """Retry after a long interval, if at all, because the failure lasts until it is fixed."""
     FIXED_REQUEUE = "FixedRequeue"
     """Retry after a fixed interval."""
     BACKOFF = "Backoff"

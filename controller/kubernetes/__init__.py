@@ -7,11 +7,12 @@
 - `Kube` in `client.py` sends requests to the API server. It also writes objects.
 
 Several operators can run in one cluster, each for its own lldap server. Each is an *instance*, and
-a label assigns an object to an instance. `resource.py` interprets that label and the annotations.
+a label assigns an object to an instance. `resource.py` interprets that label, and the annotations
+for pause and dry-run.
 
 For example, when a Secret changes, `Cache.users_of_secret` finds the LldapUsers whose password is
-in it. The informer cache keeps only the metadata of Secrets, so the reconcile of each LldapUser
-reads the new password from the API server.
+in it. The informer cache keeps only the metadata of Secrets, so a reconcile that needs the new
+password reads it from the API server.
 
 Read `cache.py` first. `conditions.py` and `updates.py` only keep import paths of 0.1.0 working.
 """
