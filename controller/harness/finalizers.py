@@ -2,8 +2,8 @@
 
 Each JSON patch tests the values from which it was computed. It therefore cannot change a newer
 object with the same name, or remove another controller's finalizer. If a test fails, the object is
-read again and the patch is retried, unless the spec has changed. The objects in the informer cache
-are never modified.
+read again. The patch is then retried a limited number of times, unless the object is gone, its spec
+has changed or its deletion has begun meanwhile. Objects in the informer cache are never modified.
 """
 
 from controller.harness.client import ObjectClient
@@ -26,7 +26,10 @@ class ObjectGone(Exception):  # noqa: N818 - an expected situation, so no Error 
 
 
 class StaleObject(Exception):  # noqa: N818 - an expected situation, so no Error suffix
-    """The object has changed since this reconcile began, so the reconcile must be repeated."""
+    """The reconcile may have relied on outdated data, so it must be repeated.
+
+    That data can be the object itself, a related object or the external state.
+    """
 
 
 def should_process_deletion(resource: Resource, finalizer: str) -> bool:
@@ -100,9 +103,9 @@ def _removal(resource: Resource, finalizer: str) -> list[Object]:
 def _patched(kube: ObjectClient, resource: Resource, operations: list[Object], left: int) -> bool:
     """Send the JSON patch, and return whether it was applied.
 
-    If a `test` operation fails, `resource` is read again and the result is False. `left` is the
-    number of remaining attempts. If the last attempt gets a 422 although the object has not
-    changed, the API server is rejecting the object itself, so that error is raised.
+    If a `test` operation fails, `resource` is read again and the result is False, unless `reread`
+    raises. `left` is the number of remaining attempts. If the last attempt gets a 422 although the
+    object has not changed, the API server is rejecting the object itself, so that error is raised.
     """
     computed_from = resource.resource_version
     try:

@@ -48,7 +48,10 @@ class Handler(Protocol[C_contra]):
         ...
 
     def deletion_policy(self, resource: Resource) -> DeletionPolicy:
-        """Return Retain, so that the external state is kept when the object is deleted."""
+        """Return Retain, the policy that keeps the external state when the object is deleted.
+
+        The `Harness` in `harness.py` ignores this default if it was given a HarnessConfig.
+        """
         del resource
         return DeletionPolicy.RETAIN
 

@@ -35,7 +35,7 @@ class ObservedGenPolicy(enum.Enum):
     ON_EVERY_PASS = enum.auto()
     """After failed reconciles too.
 
-    kstatus ignores a Stalled condition until `status.observedGeneration` is up to date.
+    kstatus ignores a Stalled condition while `status.observedGeneration` names an older generation.
     """
 
 
@@ -83,7 +83,8 @@ class HarnessConfig(Generic[C]):
     resolve: Callable[[Resource], C]
     """Returns the external system's client for an object.
 
-    Its errors are reported and retried like those of a handler.
+    Its errors are reported and retried like those of a handler, except that
+    `resolve_failure_reason` can replace their reason and their retry delay.
     """
     resolve_failure_reason: str | None = "ResolveFailed"
     """The Ready reason for an error from `resolve` whose own reason is not listed in `taxonomy`.
@@ -100,14 +101,21 @@ class HarnessConfig(Generic[C]):
     explain: Callable[[Exception], ReasonedError | None] = reasoned
     """Maps an error to the reason and message of the Ready condition, or to None if unknown."""
     failure_reason: str = "ReconcileFailed"
-    """The reason of the Ready condition after an unexpected error."""
+    """The reason of the Ready condition after an unexpected error.
+
+    For an error from `resolve`, `resolve_failure_reason` takes precedence.
+    """
     patience: Mapping[str, float] = field(default_factory=dict)
     """For each failure reason, the seconds that Ready must be False before a Warning is sent.
 
-    A reason that is not listed gets its Warning event at once.
+    A reason that is not listed gets its Warning event at once. So does a failure that is reported
+    only in an event, and not in Ready.
     """
     passing: Callable[[Resource, Exception], bool] = lambda _resource, _error: False
-    """Returns whether to retry an error silently, without a change of Ready or an event."""
+    """Returns whether to retry an error silently, without a change of Ready or an event.
+
+    It does not apply to an error from `plan`, or from `delete` under BEST_EFFORT_RELEASE.
+    """
     breaker: CircuitBreaker | None = None
     cadences: Cadences = field(default_factory=Cadences)
 

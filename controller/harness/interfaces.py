@@ -105,7 +105,8 @@ class PlanDeletionHandler(Protocol[C_contra]):
     def plan_deletion(self, resource: Resource, client: C_contra, /) -> list[str]:
         """Describe the changes that `delete` or `retain` would make, without making them.
 
-        An object in dry-run keeps its finalizer while this list is not empty.
+        An object in dry-run keeps its finalizer while this list is not empty, unless the operator
+        is being uninstalled.
         """
 
 
@@ -131,7 +132,7 @@ class Service(enum.Enum):
     TO_RELEASE = enum.auto()
     """This instance has managed the object, which is now assigned to another instance."""
     FOREIGN = enum.auto()
-    """The object belongs to another instance, so this instance ignores it."""
+    """This instance ignores the object, usually because it belongs to another instance."""
 
 
 class Instances(Protocol):

@@ -1,8 +1,9 @@
 """The steps of one reconcile, which are the same for every kind. Start reading at `Harness.run`.
 
-The harness checks which instance of the operator is responsible for the object, and runs the
-handler's migration. It then handles a paused or deleted object. For any other object, it adds the
-finalizer, calls the handler's `converge` (or `plan` in dry-run), and writes the status.
+The harness checks whether this instance of the operator is responsible for the object. If so, it
+runs the handler's migration, and then handles a paused or deleted object. For any other object, it
+normally adds the finalizer, calls the handler's `converge` (or `plan` in dry-run), and writes the
+status.
 """
 
 from collections.abc import Callable
@@ -56,7 +57,7 @@ class Harness(Generic[C]):
     def run(self, resource: Resource, handler: Handler[C]) -> Result:
         """Reconcile the object once, and return when to reconcile it again.
 
-        Errors of the handler and the API server are returned in the Result instead of being raised.
+        Errors of the handler and the API server are turned into a Result instead of being raised.
         """
         result = self.guarded(resource, lambda: self._route(resource, handler))
         breaker, error = self._config.breaker, result.error
@@ -145,7 +146,9 @@ class Harness(Generic[C]):
     def _finalize(self, resource: Resource, handler: Handler[C]) -> Result:
         """Delete or retain the external state, then remove the finalizer.
 
-        If a step raises, the finalizer stays.
+        If a step raises, the finalizer stays, except after a failed `delete` under
+        BEST_EFFORT_RELEASE. A dry run leaves the external state alone, and keeps the finalizer
+        while `_describe_deletion` reports a change.
         """
         if not should_process_deletion(resource, handler.finalizer):
             return DONE
@@ -165,7 +168,9 @@ class Harness(Generic[C]):
     def _describe_deletion(self, resource: Resource, handler: Handler[C], *, deletes: bool) -> str:
         """Describe what deleting the object would change in the external system, for a dry run.
 
-        The result is empty if nothing would change, or if the operator is being uninstalled.
+        The result is empty if no change is expected, or if the operator is being uninstalled. For a
+        handler without `plan_deletion`, a change is expected only under the policy Delete, and not
+        if the handler's `owns` returns False.
         """
         if isinstance(handler, PlanDeletionHandler):
             plan = handler.plan_deletion(resource, self._resolve(resource))
