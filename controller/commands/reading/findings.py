@@ -40,7 +40,7 @@ class FileObject:
     kustomization.
     """
     builds: set[str] = field(default_factory=set)
-    """The file names of the kustomizations that include this object."""
+    """The files of the input's kustomizations that include this object, directly or indirectly."""
 
     def __str__(self) -> str:
         return f"{self.resource.kind} {self.resource.key}"
@@ -68,11 +68,11 @@ class FileObject:
         return not is_moved or not self.builds.isdisjoint(other.builds)
 
     def shares_namespace(self, other: "FileObject") -> bool:
-        """Return whether this object and `other` will be applied to the same namespace.
+        """Return whether this object and `other` are taken to be applied to the same namespace.
 
-        If neither object has an explicit namespace, the deployment tool chooses it. They then count
-        as sharing a namespace only if they come from the same folder, stream or kustomization.
-        Return False if only one of the objects has an explicit namespace.
+        If both namespaces are assumed, the deployment tool chooses them. The objects then count as
+        sharing a namespace only if they come from the same folder, stream or kustomization. Return
+        False if only one of the namespaces is assumed.
         """
         if self.resource.namespace != other.resource.namespace:
             return False
@@ -150,7 +150,7 @@ class Findings:
         self.add(at.file, at.line_of(path), f"{at}: {path}: {message}", level)
 
     def mistake(self, at: FileObject, path: str, message: str) -> None:
-        """Report a field value that the API server rejects or that the operator cannot act on.
+        """Report a mistake in a field, such as a value that the API server rejects.
 
         Nothing is reported if a tool such as Kustomize or Flux may still change the field.
         """

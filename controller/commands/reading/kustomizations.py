@@ -1,7 +1,7 @@
 """Works out which lldap objects a kustomization may change, without running Kustomize.
 
-The analysis is conservative. If a kustomization may change a field, that field is not checked, and
-the user is advised to pass `-k` so that the real build is checked instead.
+The analysis is conservative. If a kustomization in the input may change a field, the field's value
+is not checked. The user is advised to check the real build instead, for example with `-k`.
 
 The commands that write manifests also use this module, to predict the namespace and name that an
 object gets and to find the patches that apply to it.
@@ -176,8 +176,8 @@ class Kustomizations:
         taken to be applied in three cases:
 
         - The Flux Kustomization includes its own file.
-        - The file lies outside the folders of the other Flux Kustomizations, and no
-          kustomization.yaml above the file omits it.
+        - The file lies outside the folders of the other Flux Kustomizations. If there is any
+          kustomization.yaml above the file, at least one must include it.
         - Another Flux Kustomization that counts includes the file.
         """
         files = {each: Path(os.path.realpath(each.file)) for each in flux}
@@ -227,7 +227,7 @@ class Kustomizations:
                 changing[given] = True
             for each in objects:
                 each.builds.add(given.file)
-        # A file that no kustomization lists may be a patch, so mark all its fields as unknown.
+        # An unlisted file below a kustomization may be a patch, so mark all its fields as unknown.
         # Objects with the same name in separate overlays may end up in different namespaces.
         for doubts, paths in (
             (self._unlisted(inputs), _EVERYTHING),
@@ -254,7 +254,7 @@ class Kustomizations:
         """Return the kustomizations that set `field`, such as `namespace`, for files in `folder`.
 
         If several nested kustomizations set the field, only the outermost is returned. The result
-        has several entries if several overlays include the folder.
+        has several entries if several overlays include the folder and set the field.
         """
         above = list(self._above(folder))
         around = (e for e in self._given if e.is_flux and folder.is_relative_to(e.folder))
@@ -381,7 +381,7 @@ class Kustomizations:
     def _find_below(
         self, top: Kustomization, fields: Sequence[str] = _INCLUDES
     ) -> list[Kustomization]:
-        """Return `top` and all kustomizations that it includes, directly or indirectly.
+        """Return `top` and the kustomizations that it includes through `fields`, at any depth.
 
         Each kustomization is returned once, even if the includes form a cycle.
         """

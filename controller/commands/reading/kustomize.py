@@ -44,8 +44,8 @@ def build_kustomization(folder: str, pipe_from: Callable[[str, str], str]) -> by
     except OSError as error:
         raise UnreadableError(0, f"{name} cannot be started ({error.strerror})") from None
     if built.returncode:
-        # Do not show Kustomize's error output. It quotes any manifest that Kustomize cannot
-        # parse, and that manifest may be a Secret.
+        # Do not show Kustomize's error output. It may quote a manifest that Kustomize cannot
+        # process, and that manifest may be a Secret.
         why = (
             f"{name} failed with exit code {built.returncode}: run it on this folder to see why. "
             "If the build needs flags, such as --enable-helm or --enable-alpha-plugins, add them "

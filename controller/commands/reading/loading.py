@@ -59,12 +59,13 @@ class Loaded:
     unread: list[str] = field(default_factory=list)
     """Paths that may define more lldap objects, such as a Helm chart or a file with invalid YAML.
 
-    If there are any, `validate` reports a reference to an undefined name as not checked.
+    If there are any, `validate` does not report a reference to an undefined name as a mistake.
     """
     skipped: dict[str, str] = field(default_factory=dict)
-    """The files that seem to contain lldap objects that were not loaded, each with the reason.
+    """The files whose lldap objects may have been skipped, such as hidden files, with the reason.
 
-    Other documents of such a file may have been loaded.
+    Other documents of such a file may have been loaded. An --exclude pattern, a Helm template or a
+    parse error does not put a file here.
     """
     unapplied: dict[str, Unapplied] = field(default_factory=dict)
     """The files that were read but that Flux or Kustomize may never apply, each with the reason.
@@ -72,7 +73,7 @@ class Loaded:
     This stays empty if a kustomization may change lldap objects. A build is requested instead.
     """
     needs_build: bool = False
-    """Whether Kustomize or Helm may change, add or leave out an lldap object."""
+    """Whether the findings ask the user to check a Kustomize, Flux or Helm build instead."""
 
 
 def load_objects(
@@ -203,8 +204,8 @@ class _Loader:
     def _name_hidden_files(self, listed: Collection[Path]) -> None:
         """Report hidden files that seem to contain lldap objects as not checked.
 
-        Hidden files are not read, because they usually belong to another tool. kubectl does apply
-        hidden manifests, however, so the user needs to know that they were skipped.
+        A folder's hidden files are not loaded, because they usually belong to another tool. kubectl
+        does apply hidden manifests, however, so the user needs to know that they were skipped.
         """
 
         def is_skipped(path: Path) -> bool:

@@ -95,7 +95,8 @@ def read_manifests(name: str, source: Path | BinaryIO, inputs: Inputs) -> Manife
 def _bodies(document: Document, manifests: Manifests) -> Iterator[Fields]:
     """Yield the Kubernetes objects in a document, expanding a List into its items.
 
-    Structural problems, such as syntax errors and duplicate keys, are added to `manifests.errors`.
+    A syntax error is added to `manifests.errors`. So are other structural problems, such as
+    duplicate keys, if the document seems to contain lldap objects.
     """
     value, errors = document.value, manifests.errors
     if document.error is not None:
@@ -104,7 +105,7 @@ def _bodies(document: Document, manifests: Manifests) -> Iterator[Fields]:
             manifests.broken_secrets.append(document.text)
         if FLUX_GROUP in document.text and (path := _FLUX_PATH.search(document.text)):
             # This Flux Kustomization cannot be parsed, so assume that it may change any object
-            # below its path. Recording it with a dummy transformer has that effect.
+            # that it applies. Recording it with a dummy transformer has that effect.
             manifests.flux_kustomizations.append({"path": path[1], "transformers": ["unknown"]})
         return
     if document.repeated_keys and OUR_KINDS.search(document.text):
@@ -128,7 +129,8 @@ def _bodies(document: Document, manifests: Manifests) -> Iterator[Fields]:
 def _typed(item: Fields, of: Fields) -> Fields:
     """Fill in `kind` and `apiVersion` from the enclosing list if an item has neither.
 
-    For example, the items of an LldapUserList get the kind LldapUser.
+    For example, the items of an LldapUserList get the kind LldapUser. The items of a plain List
+    stay unchanged.
     """
     kind = str(of.get("kind")).removesuffix("List")
     if kind and item and not item.get("kind") and not item.get("apiVersion"):
@@ -138,7 +140,7 @@ def _typed(item: Fields, of: Fields) -> Fields:
 
 
 def _list_problem(value: Fields, items: list[Fields]) -> str | None:
-    """Return the reason why kubectl would reject this List, or None if the List is valid."""
+    """Return a reason why kubectl would reject this List's structure, or None if none is found."""
     if value.get("apiVersion") is None or not str(value.get("kind")).endswith("List"):
         return "a list of objects needs apiVersion: v1 and kind: List"
     if not isinstance(value["items"], list) or len(items) < len(value["items"]):
@@ -192,7 +194,7 @@ def _seems_ours(body: Fields) -> bool:
 
 
 def _embeds_objects(value: object) -> bool:
-    """Return whether an lldap object is nested anywhere in `value`, as a mapping or as a string."""
+    """Return whether an lldap object seems to be nested in `value`, as a mapping or a string."""
     if isinstance(value, str):
         return API_VERSION in value and "spec" in value
     if isinstance(value, dict):
