@@ -167,7 +167,7 @@ class Purge:
         )
 
     def _restore_candidates(self, entry: Entry, state: RecycleState) -> Iterator[Resource]:
-        """Yield the objects, even paused ones, that would restore `entry` from the recycle bin."""
+        """Yield the objects, even paused ones, that may restore `entry` from the recycle bin."""
         namespaces = {state.owner_attr.namespace, state.successor.partition("/")[0]} - {""}
         lldap_name = lldap_name_in_bin(entry, state)
         for namespace in filter(self._settings.watches, sorted(namespaces)):

@@ -3,6 +3,8 @@
 A field with a variable keeps the value of the live object, so the plan shows no false change. If
 there is no live value, the field is omitted. The exceptions are the fields in `_FREE_TEXTS`, and
 spec.passwordSecretRef.name, which gets a placeholder instead of being omitted.
+
+A list item with a variable is replaced as a whole, by the live items that it may stand for.
 """
 
 from typing import Any, Final
@@ -33,7 +35,10 @@ def may_stand_for(file: FileObject, live: Resource) -> bool:
 
 
 def without_variables(file: FileObject, live: Object | None) -> Object:
-    """Return the manifest with the values of the `live` object in fields that have a variable."""
+    """Return the manifest with the values of the `live` object in fields that have a variable.
+
+    A field in `_FREE_TEXTS` keeps its variable if the variable cannot produce the live value.
+    """
     manifest = file.resource.raw
     if not file.unknown:
         return manifest

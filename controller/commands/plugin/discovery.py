@@ -1,8 +1,9 @@
 """Finds the operator's Deployment, even if it is scaled to 0.
 
 Any user who controls a namespace can create a Deployment that looks like the operator, and a
-command would then trust its settings. The search therefore starts from the ClusterRoleBinding that
-every installation has, because only a cluster administrator can create that binding.
+command would then trust its settings. Unless the user names a namespace, the search therefore
+starts from the operator's `-reads` ClusterRoleBinding, which only a cluster administrator can
+create.
 """
 
 from collections import defaultdict
@@ -72,7 +73,7 @@ def find_operator(reader: Reader, instance: str | None, namespace: str | None) -
 
 
 def _bound(reader: Reader) -> Mapping[str, Collection[str]]:
-    """Return the service accounts in the operators' ClusterRoleBindings, by namespace."""
+    """Return the service accounts in the operators' `-reads` ClusterRoleBindings, by namespace."""
     try:
         bindings = reader.list("rbac.authorization.k8s.io", "clusterrolebindings")
     except NotAllowedError as error:

@@ -97,7 +97,7 @@ class PortForward:
 
 
 def _process_tree(pid: int) -> list[int]:
-    """Return the ids of a process and its descendants.
+    """Return the ids of a process and, if `pgrep` is installed, of its descendants.
 
     Killing a process group would be simpler. But if kubectl ran in its own process group, its
     credential plugin could not prompt on the terminal.
@@ -133,8 +133,8 @@ class Tunnels:
     def reach(self, host: str, port: int) -> tuple[str, int]:
         """Return the address to connect to in order to reach `host` and `port`.
 
-        For a host inside the cluster, that is the local end of a port-forward, which is opened if
-        necessary. Raises ForwardError and DiscoveryError.
+        For a host that needs a port-forward, such as lldap's Service, that is the local end of the
+        port-forward, which is opened if necessary. Raises ForwardError and DiscoveryError.
         """
         address = host, port
         if address in self.direct:
@@ -187,10 +187,10 @@ class Tunnels:
         return LOOPBACK, forward.port
 
     def _locate(self, host: str) -> tuple[str, str, str] | None:
-        """Return the kind, name and namespace to port-forward to, or None for an external host.
+        """Return the kind, name and namespace to port-forward to, or None to connect directly.
 
-        Cluster-internal names are not resolved with the local DNS, where the same name could belong
-        to an unrelated server.
+        The names of Services are not resolved with the local DNS, where the same name could belong
+        to an unrelated server. An IP address is reached directly, unless it is a loopback address.
         """
         own = self._operator
         in_the_pod = "deployment", own.name, own.namespace

@@ -14,7 +14,7 @@ ASK_FOR_ROLES = "Ask an administrator of the cluster to bind the roles of deploy
 
 
 class DiscoveryError(ConfigError):
-    """The operator, its settings or its lldap cannot be reached with this kubeconfig."""
+    """The operator, its settings or its lldap cannot be identified or reached via the cluster."""
 
     def __init__(self, message: str) -> None:
         super().__init__((Mistake("KUBECONFIG", message),))

@@ -1,7 +1,7 @@
 """Parses YAML and JSON documents as kubectl does, and keeps the line number of each value.
 
-Values are built from the events of PyYAML's parser. PyYAML's loaders are not used, because they
-drop line numbers and limit neither the nesting depth nor the expansion of aliases.
+Values are built from the events of PyYAML's parser. `yaml.load` is not used, because it drops line
+numbers and has no option to limit the nesting depth or the expansion of aliases.
 """
 
 import base64
@@ -80,7 +80,7 @@ def read_documents(text: str) -> Iterator[Document]:
     """Parse `text` and yield each of its YAML or JSON documents.
 
     A syntax error is stored in that document's `error`, and later documents are still parsed.
-    Raises UnreadableError if the text has more than MAX_VALUES keys and values.
+    Raises UnreadableError if the text has, or seems to have, more than MAX_VALUES keys and values.
     """
     if _estimate_values(text) > MAX_VALUES:
         raise _too_many_values()
@@ -121,10 +121,10 @@ def _too_many_values() -> UnreadableError:
 def _cut_separator(document: Document, follows_text: bool) -> str:
     """Return the document's text as kubectl passes it to its YAML parser, keeping line numbers.
 
-    kubectl splits a file at every line that begins with `---`. It drops that line if other text
-    precedes it (`follows_text`). The next line then starts the parser's input, so it may begin with
-    a byte order mark. Raises UnreadableError if any later line begins with a byte order mark, or if
-    anything but a comment follows `---` on its line.
+    kubectl splits a file at lines that begin with `---`. It drops such a line if it has read other
+    text since the last split (`follows_text`). The next line then starts the parser's input, so it
+    may begin with a byte order mark. Raises UnreadableError if any later line begins with a byte
+    order mark, or if anything but a comment follows `---` on its line.
     """
     text = document.text
     separator = _SEPARATOR.match(text)
@@ -141,7 +141,8 @@ def _cut_separator(document: Document, follows_text: bool) -> str:
 def _split_json(text: str) -> list[str]:
     """Split a stream of JSON objects or arrays, such as jq prints, into one text per value.
 
-    Return an empty list if `text` is not such a stream.
+    One more text follows, which holds any whitespace after the last value. Return an empty list if
+    `text` is not such a stream.
     """
     decoder, parts, start = json.JSONDecoder(object_pairs_hook=len), [], 0
     while found := _JSON_BEGINS.match(text, start):
@@ -155,10 +156,10 @@ def _split_json(text: str) -> list[str]:
 
 
 def _as_yaml(text: str) -> str:
-    """Rewrite JSON text so that the YAML parser accepts it.
+    """Rewrite JSON text for the YAML parser.
 
-    JSON is valid YAML except for tabs, escaped surrogate pairs, and line breaks between a key and
-    its colon.
+    The parser rejects some valid JSON, such as certain tabs, escaped surrogate pairs, and line
+    breaks between a key and its colon.
     """
 
     def rewrite(found: re.Match[str]) -> str:
@@ -177,7 +178,8 @@ class _Builder:
         self._events: Iterator[Any] = yaml.parse(self._text, _LOADER)
         # This maps each YAML anchor to its value, its expanded size and its nesting depth.
         self._anchors: dict[str, tuple[object, int, int]] = {}
-        # This is the number of characters parsed so far, with all aliases expanded.
+        # This is the size parsed so far, with aliases expanded: one per node, plus each scalar's
+        # length.
         self._size = 0
         self._deepest = 0
 

@@ -130,7 +130,10 @@ def objects_in(value: object) -> Iterator[Fields]:
 
 
 def is_list(body: Fields) -> bool:
-    """Return whether kubectl treats `body` as a list of objects, and so applies its `items`."""
+    """Return whether `body` is meant as a list of objects, whose `items` kubectl applies.
+
+    A manifest with both `items` and `spec` counts as a list only if its kind ends in `List`.
+    """
     return "items" in body and ("spec" not in body or str(body.get("kind")).endswith("List"))
 
 
