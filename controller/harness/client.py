@@ -13,12 +13,12 @@ PAGE_SIZE = 500
 KEPT = 1000
 """How many resourceVersions of recent writes to remember.
 
-A short history is enough, because the watch event of a write arrives within about a second.
+A short history is enough, because a write's watch event normally arrives within about a second.
 """
 
 
 def path_segment(text: str) -> str:
-    """Escape a path segment, so that a name from a spec cannot change the path."""
+    """Escape a path segment, so that a `/` or `?` in a name from a spec has no special meaning."""
     return quote(text, safe="")
 
 
@@ -60,16 +60,18 @@ class ObjectClient:
         self._plurals = plurals
         self._manager = field_manager
         self._query = [("fieldManager", field_manager)]
-        # These are the resourceVersions that this client's recent writes produced, newest first.
+        # These are the resourceVersions that this client's recent writes returned, newest first.
+        # Deletions are not recorded.
         self._versions: deque[str] = deque(maxlen=KEPT)
         # These resourceVersions are outdated, because this client wrote a status on top of them.
         self._replaced: deque[str] = deque(maxlen=KEPT)
-        # A status write on top of these resourceVersions failed, but may have been stored anyway.
+        # A status write on top of these resourceVersions failed. The client assumes that the status
+        # may have been stored anyway, whatever the error was.
         self._in_doubt: deque[str] = deque(maxlen=KEPT)
         # This lock guards `_unanswered`.
         self._lock = threading.Lock()
-        # This maps the uid of each object with a write in flight to the `unless_wrote` calls that
-        # are postponed until the write ends.
+        # This maps the uid of each object with a status write or JSON patch in flight to the
+        # `unless_wrote` calls that are postponed until the write ends.
         self._unanswered: dict[str, list[tuple[Object, Callable[[], None]]]] = {}
 
     def path(self, kind: str, namespace: str, name: str = "") -> str:
@@ -143,9 +145,10 @@ class ObjectClient:
         return resource.resource_version in self._replaced
 
     def may_have_replaced(self, resource: Resource) -> bool:
-        """Return whether a status write for this version failed, but may have been stored anyway.
+        """Return whether a recent status write for this version failed with an ApiFailure.
 
-        For example, the API server may have stored the status although its response was lost.
+        The API server may have stored the status anyway, for example if only its response was lost.
+        The result is False again once `get` has found that the object still has this version.
         """
         return resource.resource_version in self._in_doubt
 
@@ -171,7 +174,7 @@ class ObjectClient:
         return self._written(self._rest.post(self.path(kind, namespace), body, query=self._query))
 
     def admit(self, kind: str, namespace: str, body: Object) -> None:
-        """Check with a server-side dry run that the object can be created. Raise like `create`."""
+        """Check with a server-side dry run that the object can be created, and raise if not."""
         self._rest.post(self.path(kind, namespace), body, query=[*self._query, ("dryRun", "All")])
 
     def delete(self, resource: Resource) -> None:
@@ -191,15 +194,16 @@ class ObjectClient:
         return answer
 
     def wrote(self, obj: Object) -> bool:
-        """Return whether one of this client's recent writes produced this version of the object.
+        """Return whether one of this client's recent writes returned this version of the object.
 
-        A watch event can arrive before the response to the write, and the result is then still
-        False. `unless_wrote` handles that race.
+        Deletions do not count. A watch event can arrive before the response to the write, and the
+        result is then still False. `unless_wrote` handles that race for status writes and JSON
+        patches.
         """
         return obj["metadata"]["resourceVersion"] in self._versions
 
     def unless_wrote(self, obj: Object, action: Callable[[], None]) -> None:
-        """Call `action`, unless one of this client's recent writes produced this version of `obj`.
+        """Call `action`, unless `wrote` recognises this version of `obj` as this client's write.
 
         While a status write or JSON patch of the object is in flight, its new resourceVersion is
         not known yet. In that case this method returns at once, and the writing thread makes the

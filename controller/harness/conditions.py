@@ -80,7 +80,10 @@ def quoted(text: str) -> str:
 
 
 def same_words(one: str, other: str) -> bool:
-    """Return whether two messages are equal, ignoring ids and numbers inside `quoted` text."""
+    """Return whether two messages are equal, ignoring ids and numbers inside `quoted` text.
+
+    The end of a long quotation is ignored too.
+    """
     return one == other or _QUOTATION.sub(_gist, one) == _QUOTATION.sub(_gist, other)
 
 
@@ -108,7 +111,10 @@ def timestamp(when: datetime.datetime) -> str:
 
 
 def seconds_since(text: object, now: Now) -> float:
-    """Return the seconds since the timestamp `text`, or infinity if it cannot be parsed."""
+    """Return the seconds since the timestamp `text`.
+
+    The result is infinity if `text` is not a timestamp with a time zone.
+    """
     try:
         return (now() - datetime.datetime.fromisoformat(str(text))).total_seconds()
     # ValueError means that the text is not a timestamp, and TypeError that it has no time zone.

@@ -63,7 +63,7 @@ def map_secret_to_requests(
     """Return a function that maps a Secret to the objects in its namespace that refer to it.
 
     Each call scans all cached objects in that namespace. With many thousands of objects, use an
-    informer index instead. Raises TypeError if `lister` is not a Lister.
+    informer index instead. Raises TypeError if `lister` has no `list` method.
     """
     if not hasattr(lister, "list"):
         given = type(lister).__name__
@@ -94,7 +94,7 @@ class EnqueueRequests:
     is_relevant: Callable[[Object, Object], bool] = lambda _old, _new: True
 
     def on_add(self, obj: Object, initial: bool) -> None:
-        """Enqueue the keys for a new object."""
+        """Enqueue the keys for an object that is new to this handler."""
         del initial
         self._enqueue(obj)
 
@@ -118,8 +118,9 @@ class EnqueueRequests:
 class Controller:
     """Calls `reconcile` when an informer's object changes, and requeues it as the Result says.
 
-    A change of the status alone is ignored. Otherwise each status write would trigger another
-    reconcile.
+    An update counts only if it changes the generation, labels, annotations, finalizers or
+    deletionTimestamp. A change of the status alone is ignored, because otherwise each status write
+    would trigger another reconcile.
     """
 
     def __init__(

@@ -17,10 +17,13 @@ from controller.process.clock import Clock, micro_time
 from informers import ApiFailure, PatchType, StatusError, StatusKind
 
 EVENTS_A_SECOND: Final = 20
-"""The rate limit for sending events, so that a burst of them does not slow down reconciles."""
+"""The rate limit for sending events, so that a burst of them does not slow down reconciles.
+
+It does not apply to `EventRecorder.flush`.
+"""
 
 MAX_UNSENT: Final = 3000
-"""The most events that can wait to be sent. When the queue is full, the oldest is dropped."""
+"""The most events that can wait to be sent. A full queue drops the event at its front."""
 
 REPEAT_SECONDS: Final = 600.0
 """How long a repetition of the same warning about the same object is kept out of the log.
@@ -46,12 +49,12 @@ The delay doubles with each update of that event, up to REPEAT_SECONDS.
 IDLE_SECONDS: Final = 0.5
 """How often the sending thread checks for new events while it has nothing to send."""
 PAUSE_SECONDS: Final = 5.0
-"""How long sending pauses after a request got no response, or got HTTP 429."""
+"""How long sending pauses after a request got no usable response, or got HTTP 429."""
 GIVE_UP_SECONDS: Final = 3600.0
 """The age at which an unsent event is no longer retried.
 
 By default, the API server keeps events for only this long. This is also the time for which the
-recorder stops patching events after a patch was forbidden.
+recorder stops counting repetitions after a patch of `series.count` was forbidden.
 """
 
 _MAX_INSTANCE: Final = 128
@@ -115,16 +118,19 @@ class _Series:
     count: int = 1
     interval: float = COUNT_SECONDS
     fallback: Object | None = None
-    """A repetition to create as a separate Event if the API server rejects the count's patch."""
+    """A repetition to create as a separate Event if the API server rejects the count's patch.
+
+    It is not used if the original Event is missing, because that Event is then created again.
+    """
 
 
 class EventRecorder:
     """Queues events, and sends them to the API server in the background.
 
-    An event that the API server rejects is dropped. A repeated event increases `series.count` of
-    the existing Event. Without the permission to patch events, a repetition is created as a new
-    Event instead. A repeated Warning then gets a new Event only when it is also logged again (see
-    REPEAT_SECONDS).
+    An event that the API server rejects is dropped, except that HTTP 429 is retried. A repetition
+    of a recent event increases `series.count` of the existing Event. Without the permission to
+    patch events, a repetition is created as a new Event instead. A repeated Warning then gets a new
+    Event only when it is also logged again (see REPEAT_SECONDS).
 
     `normal`, `warning` and `record` are thread-safe, and make no request themselves. Call `step`
     and `flush` from one thread at a time.
@@ -177,7 +183,7 @@ class EventRecorder:
     def record(self, resource: Resource, kind: EventType, reason: str, note: str) -> None:
         """Queue an event, or count it as a repetition of an earlier event, and log it.
 
-        A warning that was logged recently is not logged again.
+        A warning that was logged recently is neither logged nor queued again, but may be counted.
         """
         now, event = self._clock.monotonic(), self._event(resource, kind, reason, note)
         with self._lock:
@@ -190,7 +196,7 @@ class EventRecorder:
                 self._enqueue(event)
 
     def step(self) -> float:
-        """Send the oldest queued event, or else a repeated event's count that is due.
+        """Send the next queued event, or else a repeated event's count that is due.
 
         Return the seconds until the next step.
         """
@@ -202,7 +208,7 @@ class EventRecorder:
     def flush(self, seconds: float) -> None:
         """Send the pending events and counts at shutdown, starting no request after `seconds`.
 
-        Sending stops early if the API server does not respond, or responds with HTTP 429.
+        Sending stops early if a request gets no usable response, or gets HTTP 429.
         """
         deadline = self._clock.monotonic() + seconds
         while self._clock.monotonic() < deadline and self._send_next(math.inf):
@@ -280,9 +286,9 @@ class EventRecorder:
         }
 
     def _send_next(self, due_by: float) -> bool | None:
-        """Send one event or count, and return whether the API server handled the request.
+        """Send one event or count, and return whether sending can continue without a pause.
 
-        False means no response or HTTP 429. None means that there was nothing to send.
+        False means no usable response or HTTP 429. None means that there was nothing to send.
         """
         if self._unsent:
             return self._send_oldest()
@@ -320,9 +326,9 @@ class EventRecorder:
         return True
 
     def _send_oldest(self) -> bool:
-        """Send the oldest queued event, and return whether the API server handled the request.
+        """Send the next queued event. Return False if it got no usable response, or got HTTP 429.
 
-        After no response or HTTP 429, the event is queued again unless it is too old.
+        In those cases, the event is queued again unless it is too old.
         """
         since, event = self._unsent.popleft()
         outcome, answered = "created", True
