@@ -51,7 +51,8 @@ def _rule(reason: Reason) -> Rule:
 
 TAXONOMY: Final = Taxonomy({each: _rule(each) for each in Reason if each.rule.ready == "False"})
 PATIENCE: Final = {each.value: each.rule.patience for each in Reason if each.rule.patience}
-# A Ready object gets no requeue timer of its own, because the periodic resync enqueues all objects.
+# A Ready object is not requeued unless its handler asks for that, because the periodic resync
+# enqueues all objects.
 CADENCES: Final = Cadences(ready=0.0, progressing=PROGRESSING_SECONDS)
 
 
@@ -104,9 +105,9 @@ def harness_config(
 ) -> HarnessConfig[C]:
     """Return `base_config` extended with instances, the pause annotation and the circuit breaker.
 
-    An object that is not being deleted waits until lldap has been read for the first time. For an
-    object that is being deleted, `FinalizingHandler` decides whether to wait for lldap. That
-    handler also checks whether the operator is being uninstalled.
+    An object that is not being deleted waits until lldap has been read for the first time. When
+    this instance finalizes one of its objects, `FinalizingHandler` decides whether to wait for
+    lldap. That handler also checks whether the operator is being uninstalled.
     """
 
     def resolve(resource: Resource) -> C:
@@ -134,7 +135,7 @@ def harness_config(
 
 
 def _unenforced_fields(resource: Resource) -> str:
-    """Return a warning about the spec fields that are not enforced while the object is paused.
+    """Return a warning for each field of _HELD_BY_PAUSE that the paused object's spec sets.
 
     A paused object keeps the status of its Ready condition. Without the warning, a reader could
     conclude from Ready=True that `spec.disabled` has locked the account out.

@@ -11,7 +11,7 @@ from lldap.differences import Differences
 from lldap.names import LLDAP_ADMIN
 
 # The longest back-off, in seconds, after lldap has refused the operator's login. Retries back off
-# because each refused login costs lldap an expensive password hash and adds lines to its log.
+# because a refused login can cost lldap an expensive password hash, and adds lines to its log.
 LONGEST_LOGIN_PAUSE = 120.0
 
 
@@ -22,10 +22,12 @@ class Connection:
 
     - `expected` returns the ids of users that probably exist in lldap. Knowing the ids speeds up a
       bulk read of many users.
-    - `on_differences` receives the changes in lldap that the operator did not make itself.
+    - `on_differences` receives the changes that reads have found in lldap, which other clients have
+      normally made. It is not called by `probe`, or for a read that finds a different installation.
     - `on_replaced` is called when lldap turns out to be a different installation than before, for
       example after its database was lost.
-    - `on_refresh` is called after each bulk read, except for the reads that `poll` makes itself.
+    - `on_refresh` is called after each successful bulk read, except for the reads that `poll` makes
+      itself.
     """
 
     def __init__(
@@ -58,22 +60,27 @@ class Connection:
         self._server: str | None = None
         self._durations: deque[float] = deque(maxlen=2)
         self.read_at = clock.monotonic()
-        """The monotonic time at which the last bulk read of lldap ended."""
-        self.photos_read_at = self.read_at
-        """The monotonic time at which the last bulk read that included users' photos ended."""
-        self.photo_bytes = 0
-        """The number of bytes that a poll of lldap saves by not downloading users' photos."""
-        self.read_seconds = 0.0
-        """The duration of the faster of the last two bulk reads, which sets the poll interval.
+        """The monotonic time at which the last successful bulk read of lldap ended.
 
-        Taking the faster read keeps a single slow read from lengthening the interval.
+        Before the first read, it is the time at which this object was created.
+        """
+        self.photos_read_at = self.read_at
+        """Like `read_at`, but counting only the bulk reads that asked for all users' photos."""
+        self.photo_bytes = 0
+        """The number of bytes that a poll of lldap can save by not downloading users' photos."""
+        self.read_seconds = 0.0
+        """The duration of the faster of the last two successful bulk reads, or 0 before the first.
+
+        Slow reads lengthen the poll interval. Taking the faster read keeps one slow read after a
+        fast one from doing so.
         """
 
     def check(self) -> None:
         """Verify that the operator is still an admin of the same lldap installation.
 
         Raises NotAdmin if the operator's account has left lldap_admin. If lldap has been replaced
-        by another installation, all of lldap is read again.
+        by another installation, all of lldap is read again. The check is skipped for CHECK_SECONDS
+        after a successful bulk read.
         """
         if self._clock.monotonic() < self.read_at + CHECK_SECONDS:
             # A recent bulk read has already verified the privileges and identified the server.
@@ -87,9 +94,9 @@ class Connection:
         Raises if lldap is not usable. A new login is needed because a token keeps the privileges
         that the account had when the token was issued.
 
-        If the account was last seen outside lldap_admin, its groups are checked first with the old
-        token, which avoids a login at every probe. This works because lldap reads an account's
-        groups from its database and not from the token.
+        If `check` or `probe` last found the account outside lldap_admin, its groups are checked
+        first with the old token, which avoids a login at every probe. This works because lldap
+        reads an account's groups from its database and not from the token.
 
         While lldap or a proxy refuses the login with HTTP 401, the pause between attempts doubles,
         up to LONGEST_LOGIN_PAUSE. A change of the operator's credentials ends the pause.

@@ -33,7 +33,8 @@ class Dispatcher(Generic[C]):
     get: Callable[[Kind, str, str], Resource | None]
     """Returns the object with this kind, namespace and name from the informer cache, or None.
 
-    An object of another operator instance is only a stub, without a spec or a status.
+    If neither its label nor `status.instance` assigns the object to this operator instance, it is
+    only a stub, without a spec or a status.
     """
     handler_of: Callable[[Resource], Handler[C]]
     gate: Gate

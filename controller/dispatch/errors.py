@@ -41,6 +41,8 @@ class Row:
     `text` builds the message from the error. `closes_gate` means that the error trips the circuit
     breaker, which stops all work on lldap. `quiet` is the number of retries before the error is
     shown in the object's status. It is set for errors that usually go away by themselves.
+
+    A refusal by the API server that is listed in REFUSALS does not use its row.
     """
 
     error: type[BaseException]
@@ -178,7 +180,7 @@ TABLE = (
         lambda error: (
             f"the request to the API server failed: {quoted(str(error))}; it is tried again"
         ),
-        # Nine retries take about 2.5 seconds, which is enough for etcd to elect a new leader.
+        # Nine retries take about 2.5 seconds, which is usually enough for etcd to elect a leader.
         quiet=9,
     ),
 )
@@ -189,7 +191,7 @@ _DENIED = (
 )
 
 # The reason and message template for each permanent refusal by the API server. An immediate retry
-# would get the same response, so these errors are shown in the status at once.
+# would usually get the same response, so these errors are shown in the status at once.
 REFUSALS = {
     StatusKind.FORBIDDEN: _DENIED,
     StatusKind.UNAUTHORIZED: _DENIED,
@@ -215,7 +217,7 @@ def row_of(error: BaseException) -> Row | None:
 
 
 def is_intercepted(error: BaseException) -> bool:
-    """Return whether the response came from a proxy or gateway instead of the intended server."""
+    """Return whether the response appears to come from a proxy instead of the intended server."""
     return isinstance(error, LldapError | ApiFailure) and error.intercepted
 
 
@@ -233,7 +235,7 @@ def explain(error: Exception) -> ReasonedError | None:
         return fail(reason, text.format(quoted(str(error))))
     row = row_of(error)
     if row is not None and is_intercepted(error):
-        # A proxy or gateway sent this response, so keep the error's own message. The message in
+        # A proxy seems to have sent this response, so keep the error's own message. The message in
         # TABLE would blame lldap or the API server, which may never have seen the request.
         return fail(row.reason, str(error))
     return reasoned(error) if row is None else fail(row.reason, row.text(error))

@@ -1,7 +1,7 @@
 """The gate, which is the circuit breaker for lldap.
 
-While lldap is down, reconciles wait and a single thread probes lldap. Otherwise every object would
-retry on its own.
+While lldap is down, reconciles that need lldap wait, and a single thread probes lldap. Otherwise
+every object would retry on its own.
 """
 
 import logging
@@ -14,13 +14,16 @@ from controller.harness import UNTIL_WOKEN, ReasonedError, fail
 from controller.process.clock import Clock
 
 # The range of the random pause between two probes while lldap is down. The pause is short enough to
-# notice soon that lldap is back, and long enough not to flood lldap with logins.
+# notice soon that lldap is back, and long enough not to flood lldap with logins. A periodic job
+# that is due during the pause ends it early.
 PROBE_SECONDS = (1.0, 5.0)
 # While lldap is usable, the operator checks at this interval that it still has admin privileges,
-# and that lldap has not been replaced by another installation.
+# and that lldap has not been replaced by another installation. A recent read of all of lldap takes
+# the place of a check.
 CHECK_SECONDS = 5.0
-# An outage of lldap must last this long before the LldapGroup of lldap_admin reports it. A short
-# outage, such as a restart, then does not change the status of an object that has no work to do.
+# When an outage of lldap has lasted this long, the LldapGroup of lldap_admin is enqueued to report
+# it. A shorter outage, such as a restart, does not change that object's status unless the object
+# has work to do.
 OUTAGE_SECONDS = 15.0
 
 _LOG = logging.getLogger("controller.dispatch.gate")
@@ -40,8 +43,9 @@ class Gate:
       reads all of lldap. It raises if lldap is not usable.
     - `check` runs every few seconds while the gate is open. It verifies the privileges, and detects
       a replaced lldap. If it raises, the gate closes.
-    - `explain` converts an error of `probe`, `check` or a job into a reason and a message. If the
-      result has a `__cause__`, the gate logs that traceback.
+    - `explain` converts an error of `probe`, `check` or a `while_open` job into a reason and a
+      message. The gate logs the result when it closes or the message changes, with the traceback of
+      any `__cause__`.
     - `opened` receives the keys of the waiting objects when the gate opens. It is called without
       the gate's lock.
     """
@@ -65,7 +69,7 @@ class Gate:
         self.probed = False
         """Whether the first probe of lldap has finished, successfully or not."""
         self._looked = clock.monotonic()
-        """The time at which the last successful probe or check of lldap ended."""
+        """The time at which the last successful probe or check ended, or the gate was created."""
         self._opened_at = self._closed_at = clock.monotonic()
         self._wake: Callable[[], None] = lambda: None
         self._jobs_while_open: Sequence[Job] = ()

@@ -2,7 +2,7 @@
 
 Several instances, each with its own lldap, can share a cluster. A label assigns an object to an
 instance, and `status.instance` records which instance has reconciled the object. After the label
-changes, the new instance waits until the former instance has released the object.
+changes, the new instance normally waits until the former instance has released the object.
 """
 
 from collections.abc import Callable, Collection
@@ -29,7 +29,10 @@ class LabelledInstances:
     events: EventRecorder
     metrics: Metrics
     owns_entry: Callable[[Resource], bool]
-    """Returns whether the object owns an account or group in this instance's lldap."""
+    """Returns whether the mirror of this instance's lldap shows the object as an entry's owner.
+
+    Accounts and groups in the recycle bin do not count.
+    """
     is_contested: Callable[[Resource], bool]
     """Returns whether an operator with another lldap overwrote a status that this process wrote."""
     forget: Callable[[str], None]
@@ -85,8 +88,8 @@ class LabelledInstances:
     def on_deleted_while_held(self, resource: Resource) -> None:
         """Report that the object was deleted before its former instance released it.
 
-        The account or group stays in the former instance's lldap. A metric counts the case, and a
-        Warning event describes it.
+        The object's data, such as its account, stays in the former instance's lldap. A metric
+        counts the case, and a Warning event describes it.
         """
         self.metrics.left_in_lldap.labels(resource.kind, Reason.HELD_BY_OTHER_INSTANCE.value).inc()
         self.events.warning(

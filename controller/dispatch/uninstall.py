@@ -53,8 +53,8 @@ class UninstallGuard:
     def uninstalling(self, kind: Kind) -> bool:
         """Return whether the kind's CRD or the operator's namespace is being deleted.
 
-        A CRD that is already gone counts too. Raises ReasonedError if the CRD or the namespace
-        cannot be read, so that the deletion of an object waits.
+        A CRD that is already gone counts too. Raises ReasonedError if a read of the CRD or the
+        namespace fails, so that the caller does not delete anything in lldap.
         """
         return self._ask[kind.kind]()
 
@@ -160,7 +160,7 @@ class UninstallPoller:
 
     An object that is already being deleted gets no watch event when an uninstall begins, so its
     finalizer could block the uninstall. The poller sends no requests while no deletion is waiting.
-    Use it from one thread only.
+    It ignores paused objects. Use it from one thread only.
     """
 
     def __init__(

@@ -9,9 +9,9 @@ package implements them once, for any kind. Its exports do not depend on lldap.
 
 For example, a person creates an LldapUser. A worker calls `Harness.run` with that object and the
 handler for users. The harness adds the finalizer and calls the handler's `converge`, which creates
-the account. The harness then sets Ready to True, and returns a `Result` with the time of the next
-reconcile. If `converge` raises a `ReasonedError` instead, the harness sets Ready to False, records
-a Warning event, and looks up the retry in the taxonomy.
+the account. The harness then sets Ready to True, and returns a `Result` that says whether and when
+to requeue the object. If `converge` raises a `ReasonedError` instead, the harness normally sets
+Ready to False, records a Warning event, and looks up the retry in the taxonomy.
 
 Read `lifecycle.py` first. The modules `explain`, `handler`, `harness`, `reasons` and `reconciler`
 exist so that imports written for version 0.1.0 keep working.
