@@ -54,7 +54,8 @@ PENDING: Final = "Pending"
 CONDITION_TYPES: Final = (READY, RECONCILING, STALLED, GROUPS_READY, PENDING)
 
 # Keys under which a generated Secret holds connection details, and which therefore cannot hold the
-# password. All except base-dn and bind-dn are defined by the Service Binding specification.
+# password. All except base-dn and bind-dn are defined by the Service Binding specification. The
+# keys `urls` and `base` are not listed, because stored objects may use them for the password.
 BINDING_ENTRIES: Final = (
     "type",
     "provider",

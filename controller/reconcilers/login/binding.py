@@ -16,6 +16,9 @@ _LENGTH = 32
 # This alphabet omits 0, 1, i, l and o, which are easy to confuse.
 _READABLE = "abcdefghjkmnpqrstuvwxyz23456789"
 _DEFAULT_PORTS = {"ldap": 389, "ldaps": 636}
+# Spring Cloud Bindings expects the URL and the base DN under other keys. This maps each of those
+# keys to the key whose value it repeats.
+_ALIASES = {"urls": "uri", "base": "base-dn"}
 
 
 def strong_password() -> str:
@@ -53,12 +56,18 @@ def binding_entries(settings: Settings, user_id: str) -> Object:
         bind_dn,
     )
     entries = dict(zip(BINDING_ENTRIES, values, strict=True))
-    # Spring Cloud Bindings expects the URL and the base DN under these names.
-    entries |= {
-        "urls": settings.ldap_url,
-        "base": settings.base_dn,
-    }
+    entries |= {alias: entries[name] for alias, name in _ALIASES.items()}
     return {name: value and encode_value(value) for name, value in entries.items()}
+
+
+def is_connection_detail(data: Object, key: str) -> bool:
+    """Return whether `key` in a generated Secret's data repeats the LDAP URL or the base DN.
+
+    The CRD forbids BINDING_ENTRIES in spec.passwordSecretRef.key, but allows `urls` and `base`.
+    When the spec is changed to one of those two keys, the Secret still has the connection detail
+    there, and that value must not become the account's password.
+    """
+    return key in _ALIASES and data.get(key) == data.get(_ALIASES[key])
 
 
 def encode_value(text: str) -> str:

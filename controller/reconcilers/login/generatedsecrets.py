@@ -28,7 +28,12 @@ from controller.ownership.entries import lldap_name_of
 from controller.ownership.ranking import rank_candidates
 from controller.ownership.recyclestate import describe_delay
 from controller.reconcilers.common.failures import DENIED
-from controller.reconcilers.login.binding import binding_entries, encode_value, readable_password
+from controller.reconcilers.login.binding import (
+    binding_entries,
+    encode_value,
+    is_connection_detail,
+    readable_password,
+)
 from controller.reconcilers.login.context import LoginContext
 from controller.telemetry.events import EventReason, EventRecorder
 from informers import StatusError, StatusKind
@@ -444,7 +449,8 @@ def _data(secret: Resource | None) -> Object:
 def _password(secret: Resource | None, key: str) -> str | None:
     if secret is None or secret.deleting or PASSWORD_REVOKED_ANNOTATION in secret.annotations:
         return None
-    return _data(secret).get(key) or _data(secret).get(PASSWORD)
+    data = _data(secret)
+    return data.get(PASSWORD if is_connection_detail(data, key) else key) or data.get(PASSWORD)
 
 
 def _differences(desired: Mapping[str, object], there: Mapping[str, object]) -> Object:

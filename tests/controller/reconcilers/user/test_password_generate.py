@@ -144,6 +144,22 @@ def test_changing_secret_key_copies_existing_password_to_the_new_key(bed):
     assert logs_in(bed, password)
 
 
+@pytest.mark.parametrize("key", ["urls", "base"])
+def test_changing_secret_key_to_name_of_connection_detail_keeps_password(bed, key):
+    generated(bed)
+    bed.run(3)
+    before = entries(bed)
+    generated(bed, key=key)
+    bed.run(3)
+    assert entries(bed) == {**before, key: before["password"]}
+    assert logs_in(bed, before["password"])
+    # A password that a person writes under that key is still used.
+    edit = {"stringData": {key: FIRST.decode()}}
+    bed.admin.patch(f"{PATH}/login", edit, content_type=MERGE)
+    bed.run(3)
+    assert logs_in(bed, FIRST.decode())
+
+
 # --- Ownership of the Secret -----------------------------------------------------------------
 
 
