@@ -7,7 +7,9 @@ reuse the operator's membership logic.
 from collections.abc import Iterator
 
 from controller.access.cacheview import CacheView
+from controller.access.edge import Edge
 from controller.access.generated import is_generated
+from controller.access.grants import parse_record, stored_values
 from controller.access.recovery import GrantRecords
 from controller.access.specs import group_name_of, named_groups, user_id_of
 from controller.api import KINDS, LLDAP_GROUP, LLDAP_MEMBERSHIP, LLDAP_USER, Kind
@@ -25,8 +27,8 @@ from informers.objects import key_of
 from lldap import Client, Mirror
 from lldap.names import group_key
 
-# These fields can be large, and are dropped to save memory. The membership logic reads only the
-# conditions, and only to infer a grant that is missing from the record of grants.
+# These fields can be large, and are dropped to save memory. A generated LldapMembership keeps its
+# conditions, because they are needed to infer a grant that is missing from the record of grants.
 _UNUSED = {"spec": ("attributes", "secretTemplate"), "status": ("conditions", "managed")}
 
 
@@ -40,18 +42,20 @@ def read_snapshot(sources: Sources) -> CacheView:
     listers = {name: Lister(store) for name, store in stores.items()}
     cache = Cache(listers, Lister(Store(SECRET_INDEXES)))
     admissions: dict[str, Resource | None] = {}
-    for kind in (LLDAP_USER, LLDAP_GROUP, LLDAP_MEMBERSHIP):
+    for kind in (LLDAP_USER, LLDAP_GROUP):
         for obj in _objects(sources, kind):
-            # Most objects are LldapMemberships generated for spec.groups. Record only that they
-            # exist, because the command may run within the memory limit of the operator's Pod.
-            # Unlike the operator, the command therefore cannot infer a missing grant from them.
-            each = Resource(obj)
-            if kind is LLDAP_MEMBERSHIP and (user := _generated_for(cache, each)):
-                admissions[pair(user_id_of(each), group_name_of(each))] = user
-            else:
-                stores[kind.kind].set(key_of(obj), obj)
+            stores[kind.kind].set(key_of(obj), obj)
     mirror = Mirror(settings.own_user, index_key, clock=PlanClock(sources.now))
     mirror.refresh(Client(sources.session, ids_first=True), cache.usernames())
+    for obj in _objects(sources, LLDAP_MEMBERSHIP):
+        # Most objects are LldapMemberships generated for spec.groups. Where possible, record only
+        # that they exist, because the command may run within the memory limit of the operator's
+        # Pod.
+        each = Resource(obj)
+        if (user := _generated_for(cache, each)) and not _lacks_grant(mirror, each):
+            admissions[pair(user_id_of(each), group_name_of(each))] = user
+        else:
+            stores[LLDAP_MEMBERSHIP.kind].set(key_of(obj), obj)
     return CacheView(
         settings=settings,
         cache=cache,
@@ -69,7 +73,8 @@ def _objects(sources: Sources, kind: Kind) -> Iterator[Object]:
     for scope in [""] if watched is None else [f"/namespaces/{each}" for each in sorted(watched)]:
         for page in pages(ListWatch(sources.rest, f"{GROUP_PATH}{scope}/{kind.plural}")):
             for obj in map(trim, page.items):
-                for part, fields in _UNUSED.items():
+                is_whole = kind is LLDAP_MEMBERSHIP and is_generated(Resource(obj))
+                for part, fields in () if is_whole else _UNUSED.items():
                     for field in fields:
                         (obj.get(part) or {}).pop(field, None)
                 yield obj
@@ -86,3 +91,19 @@ def _generated_for(cache: Cache, membership: Resource) -> Resource | None:
         return None
     is_named = group_key(group_name_of(membership)) in named_groups(users[0])
     return users[0] if is_named and is_generated(membership) else None
+
+
+def _lacks_grant(mirror: Mirror, membership: Resource) -> bool:
+    """Return whether the account is in the LldapMembership's group without a recorded grant.
+
+    Release 0.1.0 kept no record of grants, for example. The membership logic then needs the whole
+    LldapMembership to infer the grant. The group is also looked up by id, in case it was renamed.
+    """
+    user, edge = mirror.user(user_id_of(membership)), Edge.recorded(membership.recorded)
+    if user is None:
+        return False
+    record = parse_record(stored_values(user))
+    groups = mirror.group_by_name(group_name_of(membership)), edge and mirror.group(edge.group_id)
+    return any(
+        mirror.member(user.id, each.id) and not record.grants_for(each) for each in groups if each
+    )

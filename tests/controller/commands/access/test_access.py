@@ -6,6 +6,7 @@ import json
 import pytest
 
 from controller.access.privileges import count_undeclared_privileged
+from controller.api.names import GRANTS_ATTRIBUTE
 from tests.support.bed import Bed
 from tests.support.directory import Directory, owner_attr
 from tests.support.kubebed import status_answer
@@ -157,6 +158,23 @@ def test_access_labels_users_and_groups_in_recycle_bin():
     bed.run(3)
     (row,) = json.loads("".join(access(bed, "--user=alice", "-o=json")[1]))
     assert (row["userState"], row["groupState"]) == ("in the recycle bin",) * 2
+
+
+def test_access_infers_spec_groups_grant_of_account_without_record_of_grants():
+    """Release 0.1.0 kept no record of grants, so only the generated LldapMembership shows one."""
+    bed = Bed()
+    bed.group("crew", deletionPolicy="Retain")
+    bed.user("alice", groups=["crew", "later"])
+    bed.run(3)
+    bed.delete("LldapGroup", "crew")
+    bed.run(3)
+    Directory(bed).make_group("later", "alice")
+    with bed.lldap.database() as store:
+        store.update(store.state.users, "alice", columns={}, remove=[GRANTS_ATTRIBUTE], insert={})
+    bed.forge("LldapUser", "alice", {"grants": None, "grantsSeal": None})
+    crew, later = json.loads("".join(access(bed, "--user=alice", "-o=json")[1]))
+    assert crew["reasons"] == ["spec.groups of team-a/alice"]
+    assert later["reasons"] == ["added in lldap"]
 
 
 def test_access_shows_pending_membership_additions_and_removals():
