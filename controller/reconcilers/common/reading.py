@@ -31,6 +31,18 @@ def is_full_reconcile_requested(resource: Resource) -> bool:
     return asked is not None and asked != resource.status.get("reconcileAt")
 
 
+def is_new_spec(resource: Resource) -> bool:
+    """Return whether this generation of the object counts as not reconciled yet.
+
+    A dry run sets status.observedGeneration without acting. So the result is always True while the
+    Ready condition has the reason DryRun. It stays True if the object is paused after the dry run,
+    which gives that condition the observedGeneration 0.
+    """
+    ready = ready_of(resource.recorded)
+    was_dry_run = ready.get("reason") == Reason.DRY_RUN or ready.get("observedGeneration") == 0
+    return was_dry_run or resource.recorded.get("observedGeneration") != resource.generation
+
+
 def is_repeated_dry_run(resource: Resource) -> bool:
     """Return whether the status already has a dry-run result for the object's current spec.
 

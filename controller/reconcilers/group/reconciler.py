@@ -23,7 +23,7 @@ from controller.ownership.recyclestate import describe_delay
 from controller.reconcilers.common.changes import Change, describe_changes
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.failures import Failures
-from controller.reconcilers.common.reading import read_spec
+from controller.reconcilers.common.reading import is_new_spec, read_spec
 from controller.reconcilers.common.telemetry import Telemetry
 from controller.reconcilers.entry.attributes import AttributeResolver
 from controller.reconcilers.entry.comparison import compare_fields, conclude
@@ -156,8 +156,7 @@ class GroupReconciler:
         """Do nothing, because name conflicts were already checked when the rename was planned."""
 
     def _warn_of_name(self, resource: Resource) -> None:
-        is_new = resource.recorded.get("observedGeneration") != resource.generation
-        if is_new and (problem := member_of_problem(lldap_name_of(resource))):
+        if is_new_spec(resource) and (problem := member_of_problem(lldap_name_of(resource))):
             note = f"group {resource.spec['displayName']}: {problem}"
             self.telemetry.events.warning(resource, EventReason.NAME_NOT_SEARCHABLE, note)
 

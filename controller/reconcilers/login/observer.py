@@ -15,7 +15,7 @@ from controller.login.record import GENERATING, password_date
 from controller.login.status import PasswordStatus, secret_version
 from controller.process.clock import Clock
 from controller.reconcilers.common.directory import LiveDirectory
-from controller.reconcilers.common.reading import is_full_reconcile_requested
+from controller.reconcilers.common.reading import is_full_reconcile_requested, is_new_spec
 from controller.reconcilers.login.context import LoginContext
 from controller.reconcilers.login.generatedsecrets import GeneratedSecrets
 from lldap import User
@@ -23,16 +23,6 @@ from lldap import User
 # The number of the first full read of lldap after the operator starts. That read does not count as
 # a resync. Otherwise, with lldap before 0.6.3, each restart would verify all passwords at once.
 _FIRST_READ = 1
-
-
-def is_new_spec(resource: Resource) -> bool:
-    """Return whether this generation of the object counts as not reconciled yet.
-
-    A dry run sets status.observedGeneration without acting. So the result is always True while the
-    Ready condition has the reason DryRun.
-    """
-    was_dry_run = ready_of(resource.recorded).get("reason") == Reason.DRY_RUN
-    return was_dry_run or resource.recorded.get("observedGeneration") != resource.generation
 
 
 def _assumed_verification(resource: Resource) -> int:

@@ -32,14 +32,13 @@ from controller.reconcilers.common.changes import (
 )
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.failures import Failures
-from controller.reconcilers.common.reading import is_repeated_dry_run, read_spec
+from controller.reconcilers.common.reading import is_new_spec, is_repeated_dry_run, read_spec
 from controller.reconcilers.common.telemetry import Telemetry
 from controller.reconcilers.entry.attributes import AttributeResolver
 from controller.reconcilers.entry.context import UserContext
 from controller.reconcilers.entry.converge import EntryReconciler, Step
 from controller.reconcilers.entry.fields import FieldWriter
 from controller.reconcilers.login.logins import Logins
-from controller.reconcilers.login.observer import is_new_spec
 from controller.reconcilers.login.preview import describe_with_warnings
 from controller.reconcilers.membership.generated import (
     GeneratedMemberships,

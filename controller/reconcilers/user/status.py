@@ -24,6 +24,7 @@ from controller.harness import (
 from controller.ownership.adoption import with_invitation
 from controller.ownership.entries import name_of
 from controller.ownership.recyclestate import recycle_state
+from controller.reconcilers.common.reading import is_new_spec
 from controller.reconcilers.common.telemetry import list_names
 from controller.reconcilers.entry.comparison import conclude
 from controller.reconcilers.entry.context import UserContext
@@ -164,8 +165,8 @@ def _why_missing(ctx: UserContext, beginning: str, group: str, cause: Cause) -> 
 
 
 def warn_of_ignored_fields(resource: Resource, events: EventRecorder) -> None:
-    """Send a Warning event for each ignored spec field, unless this generation was observed."""
-    if resource.recorded.get("observedGeneration") != resource.generation:
+    """Send a Warning event for each ignored spec field, unless this spec was applied before."""
+    if is_new_spec(resource):
         for message in find_ignored_user_fields(resource.spec).values():
             events.warning(resource, EventReason.FIELD_IGNORED, f"{resource.key}: {message}")
 

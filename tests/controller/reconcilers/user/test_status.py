@@ -140,6 +140,23 @@ def test_secret_template_with_manage_policy_warns_even_before_the_secret_exists(
     assert "spec.secretTemplate has no effect" in bed.message("LldapUser", "alice")
 
 
+@pytest.mark.parametrize("is_paused_in_between", [False, True])
+def test_warnings_about_spec_are_sent_once_after_dry_run_ends(bed, is_paused_in_between):
+    bed.user("alice", secretTemplate={"labels": {"a": "b"}}, annotations=DRY_RUN)
+    bed.group("sales", displayName="Sales, EMEA")
+    bed.annotate("LldapGroup", "sales", "dry-run")
+    bed.settle()
+    steps = [("dry-run", None)]
+    if is_paused_in_between:
+        steps = [("paused", "true"), *steps, ("paused", None)]
+    for annotation, value in steps:
+        bed.annotate("LldapUser", "alice", annotation, value)
+        bed.annotate("LldapGroup", "sales", annotation, value)
+        bed.settle()
+    accounts.resync(bed)
+    assert [len(warnings(bed, each)) for each in ("FieldIgnored", "NameNotSearchable")] == [1, 1]
+
+
 def test_dry_run_sees_account_created_since_the_last_resync(bed):
     Directory(bed).make_user("alice")
     bed.user("alice", annotations=DRY_RUN)
