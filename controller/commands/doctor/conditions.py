@@ -12,7 +12,7 @@ from contextlib import suppress
 
 from controller.access.formergroups import is_former_object
 from controller.access.generated import is_generated
-from controller.access.specs import group_name_of, named_groups, user_id_of
+from controller.access.specs import group_name_of, included_groups, named_groups, user_id_of
 from controller.api import LLDAP_GROUP, LLDAP_MEMBERSHIP, LLDAP_USER, READY
 from controller.api.names import GROUPS_READY
 from controller.api.reasons import Reason
@@ -119,11 +119,12 @@ def _awaited(resource: Resource) -> list[tuple[str, str]]:
     """Return the kind and the lldap name of each user or group that the object is waiting for.
 
     A user or group in the spec counts only if the message of the failing condition mentions it.
-    An LldapGroup's spec.includeGroups is not considered.
     """
     needed = [(LLDAP_GROUP.kind, each) for each in named_groups(resource)]
     if resource.kind == LLDAP_MEMBERSHIP.kind:
         group = group_key(group_name_of(resource))
         needed = [(LLDAP_USER.kind, user_id_of(resource)), (LLDAP_GROUP.kind, group)]
     message = group_key(str(trouble_of(resource).get("message")))
+    included = map(group_key, included_groups(resource))
+    needed += [(LLDAP_GROUP.kind, each) for each in included if f'"{each}"' in message]
     return [each for each in needed if each[1] in message] if _waits(resource) else []

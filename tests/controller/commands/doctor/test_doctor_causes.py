@@ -11,7 +11,7 @@ from tests.support import planning
 from tests.support.backups import rebuild_cluster
 from tests.support.bed import CLUSTER
 from tests.support.beds import SecondOperatorBed
-from tests.support.directory import Directory
+from tests.support.directory import Directory, owner_attr
 from tests.support.kubebed import status_answer
 from tests.support.manifestfiles import group, stream_of, user
 from tests.support.oneadmin import (
@@ -224,6 +224,13 @@ def test_doctor_groups_failing_objects_by_cause(bed):
     addresses, misspelt, missing = doctor(bed)
     assert all(f"people/{name}" in each for name in PEOPLE for each in (addresses, misspelt))
     assert "people/dan" in missing
+
+
+def test_doctor_lists_group_that_waits_for_included_group_under_its_cause(bed):
+    Directory(bed).make_group("taken", owner_attr=owner_attr("uid-9", "taken", cluster="other"))
+    planning.apply(bed, [group("taken"), group("wiki", includeGroups=["staff", "Taken"])])
+    (found,) = [each for each in doctor(bed) if "people/wiki" in each]
+    assert re.search("(?s)LldapGroup people/taken.*cause affects LldapGroup people/wiki", found)
 
 
 def test_doctor_waits_at_most_30_seconds_for_unreconciled_objects(bed):
