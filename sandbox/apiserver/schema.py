@@ -61,17 +61,23 @@ class Node:
 
 
 def go_pattern(pattern: str) -> re.Pattern[str]:
-    """Compile a pattern of Go's RE2, where `$` is the end of the text and classes are ASCII."""
+    """Compile a pattern of Go's RE2, where `$` is the end of the text and classes are ASCII.
+
+    Raise ValueError for an invalid pattern.
+    """
     parts = re.split(r"(\\.|\[\^?\]?(?:\\.|[^\]\\])*\])", pattern)
     outside = [part.replace("$", r"\Z") if part[:1] not in ("\\", "[") else part for part in parts]
-    return re.compile("".join(outside), re.ASCII)
+    try:
+        return re.compile("".join(outside), re.ASCII)
+    except (re.error, OverflowError) as error:
+        raise ValueError(f"{pattern} must be a valid regular expression: {error}") from None
 
 
 LIMITS = ("minLength", "maxLength", "maxItems", "maxProperties", "minimum")
 
 
 def compile_schema(source: dict[str, Value]) -> Node:
-    """Compile an OpenAPI v3 schema. Raise ValueError for an invalid CEL rule."""
+    """Compile an OpenAPI v3 schema. Raise ValueError for an invalid CEL rule or pattern."""
     properties = {key: compile_schema(each) for key, each in source.get("properties", {}).items()}
     extra = source.get("additionalProperties")
     additional = compile_schema(extra) if isinstance(extra, dict) else None

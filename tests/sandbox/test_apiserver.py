@@ -173,3 +173,11 @@ def test_label_selector_matches_labels_and_rejects_invalid_syntax(selector, sele
 )
 def test_schema_patterns_follow_go_regexp_semantics(pattern, text, found):
     assert (go_pattern(pattern).search(text) is not None) == found
+
+
+@pytest.mark.parametrize("pattern", ["(", "a{99999999999999999999}"])
+def test_crd_with_invalid_pattern_is_refused(client, pattern):
+    crd = client.ok("GET", CRD)
+    schema = crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"]
+    schema["properties"]["spec"]["properties"]["username"]["pattern"] = pattern
+    assert "must be a valid regular expression" in client.refused(422, "PUT", CRD, crd)
