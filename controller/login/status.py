@@ -7,6 +7,9 @@ from controller.api import PasswordPolicy
 from controller.harness import Object
 
 LOST_GROUPS: Final = "lostGroups"
+# status.lostGroups is cut off at this many names. The CRD documents this limit but does not enforce
+# it.
+MAX_LOST_GROUPS: Final = 1000
 
 T = TypeVar("T")
 

@@ -8,6 +8,7 @@ from controller.access.cacheview import CacheView
 from controller.access.plan import decide_one
 from controller.access.verdict import Verdict
 from controller.harness import Resource
+from controller.login.status import MAX_LOST_GROUPS
 from controller.ownership.entries import Entry, kind_of, lldap_name_of, name_of
 from controller.ownership.recyclestate import (
     RecycleState,
@@ -24,10 +25,6 @@ from controller.reconcilers.recyclebin.memberships import Pair, Returning, plan_
 from controller.reconcilers.recyclebin.recyclebin import RecycleBin
 from controller.telemetry.events import EventReason, EventRecorder
 from lldap import Group, User
-
-# An LldapUser's status.lostGroups is cut off at this many names. The CRD documents this limit but
-# does not enforce it.
-MAX_LOST_GROUPS = 1000
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -11,14 +11,12 @@ from dataclasses import dataclass, field
 from controller.access.plan import lost_groups
 from controller.access.privileges import may_write
 from controller.harness import StatusWriter
-from controller.login.status import LOST_GROUPS
+from controller.login.status import LOST_GROUPS, MAX_LOST_GROUPS
 from controller.reconcilers.common.changes import Change
 from controller.reconcilers.common.progress import mark_progressing
 from controller.reconcilers.common.reading import is_full_reconcile_requested
 from controller.reconcilers.common.telemetry import list_names
 from controller.reconcilers.entry.context import UserContext
-
-MAX_LOST_GROUPS = 1000
 
 
 @dataclass(frozen=True)
