@@ -17,7 +17,7 @@ from controller.commands.terminal.output import complain
 from controller.commands.terminal.text import list_names, printable
 from controller.commands.writing.existing import Existing, ExistingManifest
 from controller.commands.writing.manifest import Manifest
-from controller.commands.writing.output import OBJECT_NAME, Folder, OutputError
+from controller.commands.writing.output import Folder, OutputError, sole_valid_name
 from controller.commands.writing.report import Report
 from controller.commands.writing.source import describe_other_sources
 from controller.harness import Object, Resource
@@ -122,8 +122,8 @@ def applied_name(folder: Folder, manifest: Manifest) -> str:
     second LldapUser. If there is no single valid name, warn and return the name in the manifest.
     """
     names = sorted(folder.applied_names(manifest))
-    if len(names) == 1 and OBJECT_NAME.fullmatch(names[0]):
-        return names[0]
+    if name := sole_valid_name(names):
+        return name
     name = folder.name_of(manifest) or manifest.name
     complain(
         printable(

@@ -200,8 +200,8 @@ class Folder:
         if self.name_of(manifest) is None:
             return None
         names = sorted(self.applied_names(manifest))
-        if len(names) == 1 and OBJECT_NAME.fullmatch(names[0]):
-            return names[0]
+        if name := sole_valid_name(names):
+            return name
         if manifest.kind in {LLDAP_USER.kind, LLDAP_GROUP.kind}:
             what = f"the invitation for {manifest.kind} {manifest.name}"
             why = f"the kustomizations name it {list_names(names)}: invite it by hand"
@@ -333,3 +333,8 @@ def write_file(path: Path, content: bytes, *, is_secret: bool) -> None:
             raise
     except OSError as error:
         raise OutputError(f"{path}: {error.strerror}") from None
+
+
+def sole_valid_name(names: list[str]) -> str | None:
+    """Return the only name in `names` if it is a valid object name, or else None."""
+    return names[0] if len(names) == 1 and OBJECT_NAME.fullmatch(names[0]) else None
