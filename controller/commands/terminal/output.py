@@ -1,4 +1,4 @@
-"""Prints a command's output, and turns a failed write to stdout into a non-zero exit code."""
+"""Prints a command's output, and detects failed writes to stdout."""
 
 import errno
 import os
@@ -10,7 +10,10 @@ from typing import Any, TextIO, cast
 
 OUTPUT_LOST = 3
 NO_READER = 128 + signal.SIGPIPE
-"""The exit code if stdout is a closed pipe. kubectl ends the same way in `kubectl get … | head`."""
+"""The exit code of an otherwise successful command that wrote to a closed pipe on stdout.
+
+kubectl ends the same way in `kubectl get … | head`.
+"""
 
 
 class Stream:
@@ -52,7 +55,10 @@ class Stream:
 
 
 def with_checked_output(program: str, command: Callable[[], int]) -> int:
-    """Run a command and return its exit code, or an error code if writing to stdout failed."""
+    """Run a command and return its exit code, or an error code if writing to stdout failed.
+
+    A closed pipe does not change the exit code of --help, or of a command that has failed.
+    """
     failures: list[OSError] = []
 
     def remember(use: Callable[[], object]) -> object:

@@ -28,7 +28,8 @@ class Progress:
         self._clock = clock
         self._began = self._printed = clock.monotonic()
         self._requests: Counter[str] = Counter()
-        # Every write to the terminal holds this lock, so output and progress line do not mix.
+        # Within `shown`, writes to sys.stdout and sys.stderr hold this lock, so that the output and
+        # the progress line do not mix.
         self._lock = threading.RLock()
         self._is_drawn = False
 

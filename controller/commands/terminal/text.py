@@ -9,8 +9,8 @@ from typing import Final
 SHOWN: Final = 20
 """How many names a printed list shows before it ends with `and N more`."""
 
-# Matches the characters that need escaping in a quoted YAML string: line breaks, the byte order
-# mark, control characters, and code points that YAML does not allow.
+# Matches the unprintable characters that are escaped in a quoted YAML string: line breaks, the byte
+# order mark, control characters, and code points that YAML does not allow.
 _NOT_IN_YAML: Final = re.compile(
     r"[^\x20-\x7e\xa0-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]|[\u2028\u2029\ufeff]"
 )
@@ -30,7 +30,7 @@ def quoted(text: str) -> str:
 
 
 def width(text: str) -> int:
-    """Return how many terminal columns `text` takes. It must contain no control characters."""
+    """Return how many terminal columns `text` takes. All its characters must be printable."""
     if text.isascii():
         return len(text)
     letters = (each for each in text if unicodedata.category(each) not in {"Mn", "Me"})

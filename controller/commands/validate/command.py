@@ -35,8 +35,8 @@ def run_validate(
 ) -> int:
     """Check the manifests, print the report with `say`, and return the exit code.
 
-    The exit code is 1 if a manifest has a mistake, and 0 otherwise. Raises ConfigError if the
-    arguments or settings are invalid.
+    The exit code is 1 if the report has a mistake, such as an invalid manifest or a missing file,
+    and 0 otherwise. Raises ConfigError if the arguments or settings are invalid.
     """
     is_given = arguments.lldap_virtual_group_namespace or environ.get(_HOME.upper())
     home = load_some([_HOME], environ, vars(arguments), {})[_HOME] if is_given else None

@@ -67,7 +67,8 @@ class References:
     is not known. `unread` lists the files that may define further objects.
 
     A reference to a user, group or attribute that no manifest defines is normally a mistake. It is
-    accepted if `allow_external` is true, and is reported as not checked if `unread` is not empty.
+    accepted if `allow_external` is true. Otherwise, it is usually reported as not checked if
+    `unread` is not empty.
     """
 
     def __init__(
@@ -101,7 +102,8 @@ class References:
         self._assumed = {id(each.resource) for each in objects if each.is_namespace_assumed}
         self._shapes = {attribute_index_key(Target.USER, _AVATAR.name): _AVATAR}
         for lldap_name, each in self._claims[LLDAP_ATTRIBUTE_SCHEMA].items():
-            # Skip an LldapAttributeSchema with an invalid spec, which `check_objects` reports.
+            # Skip an LldapAttributeSchema whose spec cannot be parsed. `check_objects` reports the
+            # invalid field, unless Flux or Kustomize may still change it.
             with contextlib.suppress(InvalidSpec):
                 if each.knows("spec"):
                     self._shapes[lldap_name] = shape_of(
@@ -109,7 +111,10 @@ class References:
                     )
 
     def check(self) -> None:
-        """Run all checks between the objects, and add the results to the findings."""
+        """Run the checks between the objects, and add the results to the findings.
+
+        The constructor has already reported objects that declare the same name in lldap.
+        """
         self._check_addresses()
         self._check_generated_secrets()
         self._check_unix_ids(LLDAP_USER)
@@ -218,8 +223,8 @@ class References:
     def _find_possible_source(self, kind: Kind, name: str) -> str | None:
         """Return a file that may define an object with this name in lldap, or None.
 
-        Such a file either has an object whose name Flux or Kustomize may still change, or could not
-        be read.
+        Such a file either has an object whose name Flux or Kustomize may still change, or is listed
+        in `unread`.
         """
         field = _NAMED_BY[kind]
         for each in self._unnamed[kind]:

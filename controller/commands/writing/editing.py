@@ -39,7 +39,8 @@ def edit_document(document: Document, wanted: object) -> str:
 class _Editor:
     """Edits the text of one YAML document. An instance can be used only once.
 
-    YAML comments inside a removed or replaced value are kept, on lines of their own.
+    YAML comments inside a removed or replaced value are kept, on lines of their own. Only a comment
+    after the `|` or `>` of a block scalar is lost.
     """
 
     def __init__(self, document: Document) -> None:

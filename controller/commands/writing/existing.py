@@ -112,8 +112,8 @@ class ExistingManifest:
 class Unread:
     """A file that may declare objects but cannot be understood, for example if it is encrypted.
 
-    `kind` and `name` are set if the object's kind and metadata are readable although its spec is
-    encrypted. Otherwise they are empty, and the file may declare any object.
+    `kind` and `name` (the metadata.name) are set if an object's kind is readable but its name in
+    lldap is encrypted. Otherwise they are empty, and the file may declare any object.
     """
 
     path: Path
@@ -124,7 +124,7 @@ class Unread:
     def seems_to_hold(self, kind: str, name: str) -> bool:
         """Return whether the file probably declares the object with this kind and name.
 
-        If the file's metadata is unreadable, guess from its path, such as users/ben.sops.yaml.
+        If `self.kind` is empty, guess from the file's path, such as users/ben.sops.yaml.
         """
         if self.kind:
             return (self.kind, self.name) == (kind, name)
@@ -136,7 +136,8 @@ class Existing:
     """An index of the manifests that the output folder already has.
 
     The operator's objects are indexed by kind and name in lldap, such as spec.username. Secrets are
-    indexed by metadata.name.
+    indexed by metadata.name. Objects of other operator instances are left out, and so are objects
+    whose kind or name in lldap is encrypted.
     """
 
     def __init__(self, folder: Path | None = None, instance: str = "") -> None:
@@ -152,7 +153,7 @@ class Existing:
         self.files = {path: File(path) for path in paths if path.suffix.lower() in SUFFIXES}
         self._objects: dict[tuple[str, ...], list[ExistingManifest]] = defaultdict(list)
         self.stale: list[ExistingManifest] = []
-        """The manifests whose account, group, membership or attribute `match` did not find."""
+        """The manifests that may be obsolete according to `match`."""
         self.unread = [
             Unread(path, "it is encrypted, or a template")
             for path in paths
@@ -188,8 +189,8 @@ class Existing:
     def find_unread(self, *kinds: str) -> list[Unread]:
         """Return the unreadable files that may declare an object of one of these kinds.
 
-        An unencrypted file that mentions none of the operator's kinds is skipped, because it
-        probably belongs to another program.
+        An unencrypted file that mentions neither the operator's kinds nor its API version is
+        skipped, because it probably belongs to another program.
         """
         return [
             each
@@ -202,8 +203,9 @@ class Existing:
 
     def describe_hidden(self, kind: str, namespace: str, name: str) -> str | None:
         """Return a message naming an unreadable file that seems to declare the object, or None."""
-        # Ignore a broken file at the very path where the object would be written. `Folder` refuses
-        # to overwrite that file anyway, and reports its own error.
+        # Ignore a broken file whose path ends in the object's NAMESPACE/KIND/NAME.yaml. That is
+        # normally where the object would be written, so `Folder` refuses to overwrite the file and
+        # reports its own error.
         own = (namespace, FOLDERS[kind], f"{name}.yaml")
         others = (e for e in self.unread if e.why == _ENCRYPTED or e.path.parts[-3:] != own)
         found = next((each for each in others if each.seems_to_hold(kind, name)), None)
@@ -212,9 +214,10 @@ class Existing:
     def match(self, source: Directory) -> None:
         """Compare the folder's manifests with the entries of lldap or of a bootstrap folder.
 
-        A manifest is added to `stale` if its entry is missing from `source` or is in the recycle
-        bin. A manifest with a variable in its name, such as `username: ${ADMIN}`, is instead
-        indexed under the name of the entry that it matches, if exactly one entry matches.
+        A manifest is normally added to `stale` if its entry is missing from `source` or is in the
+        recycle bin. A manifest with a variable in its name, such as `username: ${ADMIN}`, is never
+        stale. If it matches exactly one entry that has no manifest yet, it is also indexed under
+        that entry's name.
         """
         if not self._objects:
             return
@@ -268,15 +271,15 @@ class Existing:
         return max(sorted(counts), key=counts.__getitem__, default=None)
 
     def find_copies(self, written: ExistingManifest) -> list[ExistingManifest]:
-        """Return `written` and all other manifests with the same kind and name in lldap."""
+        """Return `written` and the other indexed manifests with the same kind and name in lldap."""
         return self._objects[_identity(written.body)]
 
     def find_all(self, entry: Entry) -> list[ExistingManifest]:
-        """Return all manifests in the folder that declare this lldap account or group."""
+        """Return all indexed manifests that declare this lldap account or group."""
         return self._objects.get((kind_of(entry).kind, name_of(entry)), [])
 
     def find_entry(self, entry: Entry) -> ExistingManifest | None:
-        """Return the first manifest in the folder that declares this account or group, or None."""
+        """Return the first indexed manifest that declares this account or group, or None."""
         return next(iter(self.find_all(entry)), None)
 
     def find_object(self, resource: Resource) -> ExistingManifest | None:

@@ -16,8 +16,8 @@ def note_new_files(paths: Mapping[Path, Manifest], existing: Existing, report: R
     """List the new files, and warn if they need encryption, variables or a kustomization entry."""
     if not paths:
         return
-    # Shorten the list if the folder had no manifests, because a first export would fill the screen.
-    # Later, list every new file, so that a new file for a person who has left is noticed.
+    # Shorten the list if the folder had no YAML or JSON files, because a first export would fill
+    # the screen. Later, list every new file, so that one for a person who has left is noticed.
     names = sorted(map(str, paths))
     report.say("\n".join(f"new: {e}" for e in (names if existing.files else [list_names(names)])))
     for text in existing.repository.describe_new(paths) if existing.repository else ():
@@ -49,8 +49,9 @@ def note_stale_files(
     """Report the existing manifests that may be obsolete.
 
     These are manifests whose entry is in the recycle bin, or is missing from lldap or from the
-    bootstrap folder. LldapMemberships that now duplicate a name in the LldapUser's spec.groups are
-    reported too.
+    bootstrap folder. For a bootstrap folder, only those in the usual subfolders such as users/ are
+    reported. LldapMemberships that now duplicate a name in the LldapUser's spec.groups are reported
+    too.
     """
     if content.whole is None:
         if stale := _paths(

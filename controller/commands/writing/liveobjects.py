@@ -95,7 +95,7 @@ class LiveObjects:
         """Return this instance's object that declares the given name in lldap, or None.
 
         If several objects declare the name, prefer an object that has recorded a uuid in its
-        status.
+        status. Generated LldapMemberships are ignored.
         """
         return self._by_lldap_name.get((kind.kind, lldap_name))
 
@@ -108,7 +108,7 @@ class LiveObjects:
         return found if found is not None and found.uid == owner_attr.uid else None
 
     def is_gone(self, entry: Entry) -> bool:
-        """Return whether the entry's owner attribute names an object that no longer exists."""
+        """Return whether the entry's owner attribute names an object that is known to be gone."""
         is_owned = self.owner(entry) is not None
         return owner_state(entry, self.settings, is_owned=is_owned) is OwnerState.ABANDONED
 
@@ -136,7 +136,8 @@ class LiveObjects:
     def is_recorded_here(self, reason: Grant, instance: str) -> bool:
         """Return whether this operator, rather than another installation, may have made the grant.
 
-        The namespace in another installation's grant may refer to a different cluster.
+        A predecessor in a cluster in LLDAP_DEAD_CLUSTERS counts as this operator. The namespace in
+        another installation's grant may refer to a different cluster.
         """
         if reason.author is None:
             return True
