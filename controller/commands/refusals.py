@@ -25,7 +25,7 @@ Main = Callable[[argparse.Namespace, Servers], int]
 
 
 class RefusedError(Exception):
-    """The command cannot do what the user requested. The message says what to do instead."""
+    """The command did not do all that the user requested. The message is shown to the user."""
 
 
 class Batch:
@@ -37,7 +37,10 @@ class Batch:
     code = 0
 
     def each(self, step: Callable[[T], Resource | None], items: Iterable[T]) -> list[Resource]:
-        """Call `step` for each item, print any failure, and return the results other than None."""
+        """Call `step` for each item, and return the results other than None.
+
+        A RefusedError or ApiFailure is printed, and does not stop the remaining items.
+        """
         results = []
         for item in items:
             try:
@@ -64,7 +67,7 @@ def _report(error: RefusedError | ApiFailure) -> int:
     if isinstance(error, RefusedError):
         complain(printable(str(error)))
         return FAILED
-    # The response came from a proxy instead of the API server. Such an error includes advice.
+    # The response seems to be from a proxy instead of the API server. The error includes advice.
     if error.intercepted:
         complain(printable(f"a request to the cluster failed: {error}"))
         return ERROR

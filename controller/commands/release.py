@@ -145,7 +145,8 @@ class Release:
     name. `moved` selects the objects whose instance label now names another instance, together with
     the LldapMemberships that were generated for those objects.
 
-    `done` counts the released objects plus the removed owner attributes. `failed` counts failures.
+    `done` counts the released objects plus the removed owner attributes, except for invitations,
+    which `withdrawn` counts. In a dry run, both count what would change. `failed` counts failures.
     """
 
     def __init__(

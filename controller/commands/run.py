@@ -102,8 +102,8 @@ class Assembly:
         )
         self._config = config
         key_file = config.lldap_password_hash_key_file
-        # Read the key file now, right after it was validated. The `Operator` is built only once the
-        # API server responds, and the file could have changed by then.
+        # Read the key file now, right after it was validated. Building the `Operator` may have to
+        # wait for the API server, and the file could have changed by then.
         self._hash_key = None if key_file is None else read_hash_key(key_file)
         self._stop = stop
         self._clock = SystemClock()

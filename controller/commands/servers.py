@@ -100,11 +100,14 @@ class Servers:
     # --- settings ----------------------------------------------------------------------------
 
     def read_settings(self, *names: str) -> Mapping[str, Any]:
-        """Return the named settings, even if other settings are invalid or missing."""
+        """Return all valid settings, and raise ConfigError only if a named setting is invalid.
+
+        A setting is left out if its default depends on another setting that is invalid.
+        """
         return load_some(names, self.environ, self.flags, self._detected)
 
     def setting(self, name: str) -> Any:  # noqa: ANN401 - the type of that field of Config
-        """Return one setting, even if other settings are invalid or missing."""
+        """Return one setting, even if unrelated settings are invalid or missing."""
         return self.read_settings(name)[name]
 
     @cached_property
@@ -251,7 +254,10 @@ class Servers:
 
 @contextmanager
 def open_servers(flags: Mapping[str, Any]) -> Iterator[Servers]:
-    """Yield the `Servers` for a command, and show a progress line if stderr is a terminal."""
+    """Yield the `Servers` for a command, and show a progress line if stderr can display one.
+
+    There is no progress line if the command reads its manifests from the keyboard.
+    """
     with ExitStack() as stack:
         clock, progress = SystemClock(), None
         reads_keyboard = "-" in (*flags.get("paths", ()), *(flags.get("filename") or ()))

@@ -55,7 +55,7 @@ _WHOLE: Final = {
     _ENCRYPTED: (
         # Match a value that Jasypt has encrypted.
         r"ENC\([A-Za-z0-9+/=]{16,}\)",
-        # Match a value that kubeseal has encrypted.
+        # Match a value that kubeseal has encrypted with a key of the default size, 4096 bits.
         r"Ag[A-D][A-Za-z0-9+/]{680,}=*",
     ),
 }
@@ -69,12 +69,12 @@ _EXAMINED: Final = 8192
 
 
 def is_encrypted_text(text: str) -> bool:
-    """Return whether `text` is encrypted, or a mask that hides an encrypted value."""
+    """Return whether `text` looks like ciphertext, or like a mask that hides an encrypted value."""
     return describe_placeholder(text) == _ENCRYPTED
 
 
 def describe_placeholder(text: str) -> str | None:
-    """Describe the kind of placeholder that `text` contains, or return None if it has none.
+    """Describe the kind of placeholder that `text` contains, or return None if none is found.
 
     The description does not quote `text`, because the text may be a password.
     """

@@ -34,7 +34,10 @@ def can_draw(stream: TextIO | None, environ: Mapping[str, str]) -> bool:
 def coloured(
     say: Callable[[str], None], colours: Colours, stream: TextIO, environ: Mapping[str, str]
 ) -> Callable[[str], None]:
-    """Wrap the print function `say` to add colour, if `stream` is a terminal and NO_COLOR unset."""
+    """Wrap the print function `say` to add colour, if `stream` understands escape sequences.
+
+    A non-empty NO_COLOR turns the colour off.
+    """
     if environ.get("NO_COLOR") or not can_draw(stream, environ):
         return say
 
