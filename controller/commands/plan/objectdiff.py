@@ -1,7 +1,7 @@
 """Finds the parts of a plan that come from the Kubernetes objects rather than from lldap.
 
-These are changes that affect lldap only later, such as a new `expiresAt`, and the blocked objects,
-whose Ready condition reports a problem after the simulation.
+These are changed fields that lldap does not show, such as a new `expiresAt`, and the blocked
+objects, whose Ready condition reports a problem after the simulation.
 """
 
 from collections.abc import Iterator
@@ -64,9 +64,10 @@ def diff_objects(staging: Staging) -> Iterator[Entry]:
 
 
 def _is_kept_from_entry(obj: Object) -> bool:
-    """Return whether an LldapUser or LldapGroup could not take ownership of its account or group.
+    """Return whether an LldapUser or LldapGroup reports Conflict or NotAdopted and has no uuid.
 
-    The spec of such an object has no effect, so the plan does not list its changed fields.
+    Such an object could not take ownership of its account or group. Its spec has no effect on that
+    lldap entry, so the plan does not list its changed fields.
     """
     resource = Resource(obj)
     if resource.kind not in {LLDAP_USER.kind, LLDAP_GROUP.kind} or "uuid" in resource.recorded:
@@ -79,7 +80,7 @@ def _reset_of(obj: Object) -> str | None:
 
 
 def _hides_email(old: Object, new: Object) -> bool:
-    """Return whether spec.email changes for a user who is disabled or expired before or afterwards.
+    """Return whether spec.email changes, and the old or new Ready reason is Disabled or Expired.
 
     A disabled account has a placeholder address in lldap, so comparing lldap misses this change.
     """
@@ -114,8 +115,8 @@ def _settings(obj: Object) -> Object:
 def find_blocked(staging: Staging, declared: CacheView) -> Iterator[Blocked]:
     """Yield the objects whose Ready condition reports a problem after the simulation.
 
-    An object that has no manifest in the input is yielded only if its problem is new. The problem
-    of a generated LldapMembership is reported under the name of its LldapUser.
+    A generated LldapMembership is reported as the LldapUser that owns it. A problem that is not new
+    is yielded only if the reported object has a manifest in the input.
     """
     for kind in KINDS:
         for key, obj in sorted(staging.cluster.objects[kind.kind].items()):

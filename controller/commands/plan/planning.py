@@ -71,8 +71,8 @@ def _simulate(
     try:
         simulation.run()
     finally:
-        # If a Secret could not be read, raise that error. It takes precedence over an error of the
-        # simulation, which may only be a consequence of the failed read.
+        # If reading a Secret failed unexpectedly, raise that error. It takes precedence over an
+        # error of the simulation, which may only be a consequence of the failed read.
         if staging.secrets.failure is not None:
             raise staging.secrets.failure
 

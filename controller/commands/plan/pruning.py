@@ -38,8 +38,8 @@ class Scope:
     has_folder: bool = False
     """Whether the input includes a folder or a kustomization, rather than only single files.
 
-    A manifest may have been removed from the folder. So even without --prune, the plan warns about
-    live objects that have no manifest.
+    A manifest may have been removed from the folder. So without --prune, the plan can warn about
+    the live objects that --prune would treat as deleted.
     """
 
     @property
@@ -51,10 +51,10 @@ class Scope:
         return self.prune and bool(self.selector or self.namespace)
 
     def applies(self, manifest: Object) -> bool:
-        """Return whether the manifest matches --selector, and so would be applied by kubectl.
+        """Return whether the manifest matches --selector. Without the flag, all manifests match.
 
-        The manifest need not match on labels that Flux, Argo CD or Helm add later, or on labels
-        whose value has a variable.
+        A requirement on a label counts as met if the label's value has a variable. It also counts
+        as met if the manifest lacks the label, and a tool such as Flux may add it later.
         """
         labels = _labels(manifest)
         known = {key: value for key, value in labels.items() if not variables_in(value)}
@@ -110,7 +110,7 @@ class Pruning:
         return is_near and is_ours
 
     def doubt(self, live: Resource, file: str, unapplied: Unapplied) -> None:
-        """Record that a live object may be pruned although `file` has its manifest.
+        """Add a live object to `possible` if it may be pruned although `file` has its manifest.
 
         `unapplied` says why the GitOps tool may skip the file, for example because no kustomization
         includes it.

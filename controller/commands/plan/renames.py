@@ -1,7 +1,7 @@
 """Builds the plan's message for an LldapUser whose spec.groups has a renamed group's old name.
 
 Such a user stays in the group, because the account's record of grants remembers which group the
-name meant. Only the generated LldapMembership is not Ready, and its message reads as if the user
+name meant. But the generated LldapMembership is not Ready, and its message reads as if the user
 were waiting for a missing group.
 """
 

@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 
 
 class Action(enum.StrEnum):
-    """Whether a user, group or attribute would be created, changed or deleted."""
+    """Whether a user, group, attribute or Secret would be created, changed or deleted."""
 
     CREATE = "create"
     CHANGE = "change"
@@ -26,7 +26,11 @@ class GroupChange:
 
 @dataclass(frozen=True, slots=True)
 class FieldChange:
-    """The old and the new value of a changed field. None means that the field is not set."""
+    """The old and the new value of a changed field.
+
+    None stands for a value that is unset, empty or false. The old e-mail address of a restored
+    account is also given as None.
+    """
 
     field: str
     old: object

@@ -53,7 +53,10 @@ class StagedSecrets:
         simulated operator would only write it into an object's status.
         """
         self.generated: dict[str, str] = {}
-        """The username for each operator-generated Secret in the cluster, by `namespace/name`."""
+        """The username for each listed Secret that is tied to an account, by `namespace/name`.
+
+        The operator ties a generated Secret to its account with an annotation.
+        """
         self._rest = rest
         # This says why the values of Secrets are unknown. A key is a Secret's `namespace/name`, a
         # whole namespace, or "" for all namespaces. An empty text means that the value is known.
@@ -61,7 +64,10 @@ class StagedSecrets:
         self._password_keys: dict[str, set[str]] = defaultdict(set)
 
     def load(self, namespace: str) -> None:
-        """Copy the metadata of the Secrets in `namespace`, or in all namespaces if it is empty."""
+        """Copy the metadata of the Secrets in `namespace`, or in all namespaces if it is empty.
+
+        If listing the Secrets is forbidden, record their values as unknown instead.
+        """
         scope = f"/namespaces/{namespace}" if namespace else ""
         try:
             for page in pages(ListWatch(self._rest, f"/api/v1{scope}/secrets", metadata_only=True)):
@@ -75,7 +81,10 @@ class StagedSecrets:
             self._unknown[namespace] = _MAY_NOT_READ
 
     def deleted(self) -> dict[str, str]:
-        """Return the generated Secrets that the simulation has deleted, each with its username."""
+        """Return the generated Secrets that the simulation has deleted, each with its username.
+
+        A Secret whose value is unknown is left out.
+        """
         stored = self.cluster.objects[SECRET]
         return {
             key: user
@@ -105,7 +114,8 @@ class StagedSecrets:
     ) -> list[str]:
         """Apply and prune the password Secrets of `users` in the in-memory copy of the cluster.
 
-        Return `namespace/name` of each pruned Secret.
+        Only users with passwordPolicy Manage or InitialOnly count. Return `namespace/name` of each
+        pruned Secret.
         """
         for name, key in filter(None, map(password_source, users)):
             self._password_keys[name].add(key)
@@ -129,7 +139,8 @@ class StagedSecrets:
     def _apply(self, key: str, secret: FileObject) -> None:
         data, needed = {}, self._password_keys[key]
         for name in needed:
-            # Skip a value that cannot be decoded, because `check_secrets` reports that mistake.
+            # Skip a value that cannot be decoded. `check_secrets` normally reports that mistake,
+            # but not if the input lacks the LldapUser's manifest.
             with suppress(ValueError):
                 value = secret_value(secret, name)
                 if why := why_filled_in_later(secret, name) or _why_placeholder(value):

@@ -35,7 +35,7 @@ ObjectId = tuple[str, str]
 class Staging:
     """The cluster's objects before and after the manifests are applied to an in-memory copy.
 
-    `before` holds the objects as they were read from the cluster, and `declared` holds the objects
+    `before` holds the live objects, without unneeded metadata, and `declared` holds the objects
     that result from the manifests. `cluster` is the copy, which the simulated operator goes on to
     change. Methods that read the real cluster can raise ApiFailure.
     """
@@ -49,7 +49,7 @@ class Staging:
         self.declared: dict[ObjectId, Object] = {}
         self.pruned: set[ObjectId] = set()
         self.left_out: list[FileObject] = []
-        """The manifests that the plan skips because their namespace or a variable is unknown."""
+        """The manifests that the plan skips because a value, such as the namespace, is unknown."""
         self.may_be_deleted: dict[str, str] = {}
         """The objects that the plan keeps but that a real apply may prune, with an explanation."""
         self.assumed = AssumedNamespace([], {})
@@ -116,7 +116,7 @@ class Staging:
         }
 
     def unknowns(self) -> Iterator[str]:
-        """Yield a line of text for each effect of the manifests that cannot be predicted."""
+        """Yield lines of text about what `stage` could not predict, apart from passwords."""
         yield from self.assumed.unknowns()
         yield from sorted(self._notes)
         for (path, variables), names in sorted(self._variables.items()):

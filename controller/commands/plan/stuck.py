@@ -23,7 +23,7 @@ _REFUSED: Final = {Reason.INVALID_VALUE, Reason.REFUSED}
 def find_recovered(staging: Staging) -> set[ObjectId]:
     """Return the objects that fail in the real cluster but succeed in the simulation.
 
-    Objects that the manifests change are left out, because the change may be a real fix.
+    An object is left out if the manifests change its spec, because the change may be a real fix.
     """
     return {
         (kind, key)
@@ -35,7 +35,7 @@ def find_recovered(staging: Staging) -> set[ObjectId]:
 
 
 def refusals_to_retry(staging: Staging) -> Iterator[str]:
-    """Yield an `unknown:` line for each object that lldap refuses now and the manifests change.
+    """Yield an `unknown:` line for each Refused or InvalidValue object that gets a new spec.
 
     The simulation cannot predict whether the real lldap will accept the new spec.
     """
