@@ -58,7 +58,7 @@ _WITHOUT_ACCOUNT: Final = frozenset(
 
 
 class NoObjectError(RefusedError):
-    """No LldapUser has the requested username.
+    """None of the LldapUsers that were searched has the requested username.
 
     `account` is the lldap account of that name, or None if there is none or lldap cannot be read.
     """
@@ -71,7 +71,7 @@ class NoObjectError(RefusedError):
 class Users:
     """Finds, patches and polls the LldapUsers that the flags -n and --lldap-instance select.
 
-    The methods raise ApiFailure if a request to the API server fails.
+    The methods raise ApiFailure for the errors of the API server that they do not handle.
     """
 
     def __init__(self, servers: Servers) -> None:
@@ -99,8 +99,9 @@ class Users:
     def find(self, username: str) -> Resource:
         """Return the LldapUser that has this username.
 
-        If several LldapUsers of one instance have the username, prefer the account's owner. Raises
-        NoObjectError if there is no match, and RefusedError if the match is ambiguous.
+        If all matches belong to one instance, prefer the account's owner. Raises NoObjectError if
+        there is no match, and RefusedError if the match is ambiguous. If listing is forbidden, try
+        the object that is named after the username, and raise StatusError if it cannot be read.
         """
         key = user_key(username)
         try:
@@ -140,7 +141,8 @@ class Users:
         """Create the LldapUser, and then give up ownership of all its fields except spec.disabled.
 
         The tool that later applies the manifest can then change the other fields without a
-        conflict in managedFields.
+        conflict in managedFields. Raises RefusedError if the API server refuses the creation, and
+        in the same cases as `watch`.
         """
         path = f"{GROUP_PATH}/namespaces/{body['metadata']['namespace']}/{LLDAP_USER.plural}"
         try:
@@ -240,7 +242,8 @@ def is_passing(user: Resource) -> bool:
 def has_account(user: Resource) -> bool:
     """Return whether the LldapUser's status names an account as its own.
 
-    The result stays True after that account has been deleted in lldap.
+    The account may have been deleted in lldap since. The result is False while the LldapUser
+    reports Conflict.
     """
     return bool(user.recorded.get("uuid")) and reason_of(user) != Reason.CONFLICT
 
@@ -255,7 +258,8 @@ def describe_refresh_tokens(user: Resource) -> str:
     """Return a warning that browsers which logged in to the account earlier still have access.
 
     lldap's login page uses a browser's refresh token without asking for the password. Neither a new
-    password nor a lock-out revokes that token, and lldap's API has no call that does.
+    password nor a lock-out revokes that token. Through lldap's API, an admin can revoke it only by
+    deleting the account.
     """
     return (
         f"A browser that logged in as {lldap_name_of(user)} during the last 30 days can still get "
@@ -279,7 +283,7 @@ def require_active(user: Resource) -> None:
 
 
 def require_account(user: Resource, outcome: str) -> None:
-    """Raise RefusedError if editing the LldapUser would have no effect on the lldap account.
+    """Raise RefusedError if the operator might not apply an edit of the LldapUser to the account.
 
     That is the case if the object is being deleted, is paused or is in dry-run mode. It is also the
     case if the Ready condition has a reason such as Conflict or NotAdopted. `outcome` is a word for

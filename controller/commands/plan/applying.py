@@ -1,9 +1,9 @@
 """Computes what an object in the cluster becomes when a tool applies its manifest.
 
 kubectl, Flux and Helm differ in how they treat a field that the manifest does not mention. The
-object's managedFields usually shows which tool applied it last. If several results are possible,
-all of them are computed. A field that differs between the results keeps its current value, and the
-plan reports it as unknown.
+object's managedFields usually shows which tool applied it last. If the result is not certain,
+several possible results are computed. A field or list item that differs between them keeps its
+current value, and the plan reports the field as unknown.
 """
 
 from collections.abc import Iterator, Sequence
@@ -45,7 +45,7 @@ class Applied:
 
     object: Object
     uncertain: list[str] = field(default_factory=list)
-    """The fields whose new value cannot be predicted, because it depends on the applying tool."""
+    """The fields whose new value depends on an unknown tool or on its unknown last manifest."""
     undone: list[str] = field(default_factory=list)
     """The fields that were set with kubectl, and that Flux would overwrite or remove."""
     conflicts: list[str] = field(default_factory=list)
@@ -75,7 +75,10 @@ def apply_manifest(kind: Kind, manifest: Object, live: Object | None) -> Applied
 
 
 def refused_changes(kind: Kind, old: Object, new: Object) -> Iterator[tuple[str, str]]:
-    """Yield the path and an error message for each change that the API server would refuse."""
+    """Yield the path and an error message for each change of a value that must stay the same.
+
+    This covers the immutable fields of the spec, and the instance label of a served object.
+    """
     for each in kind.spec.fields:
         if each.immutable and old["spec"].get(each.name) != new["spec"].get(each.name):
             yield f"spec.{each.name}", f"it cannot be changed: {each.immutable}"
@@ -85,7 +88,7 @@ def refused_changes(kind: Kind, old: Object, new: Object) -> Iterator[tuple[str,
 
 
 def _outcomes(applier: Applier, manifest: Object, live: Object) -> Iterator[Object]:
-    """Yield each possible result of applying `manifest` to the `live` object with one tool."""
+    """Yield the result of applying `manifest` to `live` with one tool, or two for Helm 3."""
     others = [each for each in field_managers(live) if each is not applier.entry]
     match applier.method:
         case Method.CLIENT_SIDE:
@@ -196,7 +199,8 @@ def _is_setting(key: str) -> bool:
 def _agreed(live: Any, outcomes: Sequence[Any], path: str, uncertain: list[str]) -> Any:  # noqa: ANN401 - any part of an object
     """Return `live` with the changes on which all possible `outcomes` agree.
 
-    A field on which the outcomes disagree keeps its live value. Its path is added to `uncertain`.
+    A field or list item on which the outcomes disagree keeps its live value. The path of the field
+    or list is added to `uncertain`.
     """
     first = outcomes[0]
     if all(each == first for each in outcomes):

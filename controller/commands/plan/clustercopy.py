@@ -39,7 +39,7 @@ class ClusterCopy:
         self.has_refused_secret = False
         self._clock = clock
         self._read_secret = read_secret
-        # This maps an owner's uid to the kind and key of each object that references the owner.
+        # This maps an owner's uid to the kind and key of each object that has referenced the owner.
         self._dependents: dict[str, set[tuple[str, str]]] = defaultdict(set)
         self._notify: Callable[[str, str, Object | None], None] = lambda *_: None
 
@@ -64,7 +64,8 @@ class ClusterCopy:
     def get(self, kind: str, key: str) -> Object | None:
         """Return the object, or None if it does not exist.
 
-        A Secret that was loaded without its data is fetched from the real cluster.
+        For a Secret that was loaded without its data, return the result of `read_secret`. That can
+        be a stand-in or None if the real Secret cannot be read.
         """
         found = self.objects[kind].get(key)
         is_partial = found is not None and kind == SECRET and "data" not in found

@@ -21,7 +21,7 @@ MAX_LINE_CHARACTERS: Final = 1_000
 
 _GRAVE: Final = ("- ", "! ", "may be deleted: ")
 # If the Markdown output is too long, lines are kept by their prefix, in this order of priority.
-# A line with none of these prefixes is an error message, and has the highest priority.
+# A line with none of these prefixes, such as an error message, has the highest priority.
 _KEPT_FIRST: Final = (*_GRAVE, "~ ", "blocked: ", "unknown: ", "warning: ", "+ ", "still blocked: ")
 _SIGNS: Final = {Action.CREATE: "+", Action.CHANGE: "~", Action.DELETE: "-"}
 _PLAIN: Final = re.compile(r"[\w@.:+*/-]+")
@@ -29,7 +29,7 @@ _NAME_WIDTHS: Final = (8, 30)
 
 
 def as_text(plan: Plan) -> str:
-    """Format the plan with one line for each user, group and attribute."""
+    """Format the plan as one line for each plan entry, followed by the remarks and a summary."""
     return "\n".join([*map(printable, _lines(plan)), _summary(plan)])
 
 

@@ -1,6 +1,7 @@
 """Compares lldap before and after the simulation, and describes the differences for the plan.
 
-Changes to the operator's own attributes appear as steps such as "adopt" or "restore".
+The operator's own attributes are not listed by name. Some of their changes appear as steps such as
+"adopt" or "restore".
 """
 
 from collections import Counter
@@ -28,9 +29,10 @@ _E = TypeVar("_E", User, Group)
 def diff_lldap(
     before: Snapshot, after: Snapshot, sets_password: Callable[[User], bool], delay: float
 ) -> Iterator[Entry]:
-    """Yield a plan entry for each user and group, and for each created or deleted attribute.
+    """Yield plan entries for the users and groups, and for the created or deleted attributes.
 
-    The entry of an unchanged user or group is empty. `delay` is the deletion delay in seconds.
+    The entry of an unchanged user or group is empty. The operator's own attributes get no entry.
+    `delay` is the deletion delay in seconds.
     """
     members = Counter(key for each in before.group_ids_by_user.values() for key in each)
     for old, new in _pairs(before.users.values(), after.users.values()):
@@ -135,7 +137,8 @@ def _owner_steps(old: _E, new: _E) -> list[str]:
 def _attribute_steps(old: _E, new: _E, target: Target) -> Iterator[str]:
     """Yield a "set attribute" or "remove attribute" step for each changed attribute.
 
-    The values are not shown, because a value may be an image or a password hash.
+    Read-only attributes and the operator's own attributes are left out. The values are not shown,
+    because a value may be an image or a password hash.
     """
     names = {*old.attributes, *new.attributes} - {
         *OPERATOR_ATTRIBUTES,
