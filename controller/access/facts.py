@@ -102,7 +102,7 @@ class GroupFacts:
     They come from the record of grants, or are inferred from LldapMemberships if it lacks them.
     """
     foreign_grants: tuple[Grant, ...] = ()
-    """The recorded grants of operators in other clusters or with other instance names."""
+    """The recorded grants for which an operator of another cluster or instance is responsible."""
     spec_name: SpecName | None = None
     memberships: tuple[ExplicitMembership, ...] = ()
     inclusions: tuple[Inclusion, ...] = ()
@@ -135,7 +135,7 @@ class GroupFacts:
         return name == self.joinable_name and self.accepts(namespace)
 
     def grant_of(self, source: Source) -> Grant | None:
-        """Return the first recorded grant from `source`, or None. spec.groups has at most one."""
+        """Return the first grant from `source`, or None. spec.groups normally has at most one."""
         return next((each for each in self.grants if each.source is source), None)
 
     def granted_to(self, namespace: str) -> Grant | None:
@@ -161,7 +161,10 @@ class GroupFacts:
 
     @property
     def was_given(self) -> bool:
-        """Whether the operator added the account to this group, or would be the one to add it."""
+        """Whether the member counts as added by the operator. See `Grant.given`.
+
+        If there is no grant, this is true for an account that is not a member yet.
+        """
         if self.grants or self.foreign_grants:
             return all(each.given for each in (*self.grants, *self.foreign_grants))
         return not self.is_member
@@ -209,8 +212,8 @@ class AccountFacts:
     is_protected: bool = False
     """Whether the account should be disabled, but its LldapUser may not change the account.
 
-    That happens when the account is in a built-in group that does not allow the LldapUser's
-    namespace.
+    That can happen when the account is in a built-in group that does not allow the LldapUser's
+    namespace. `protecting_groups` in `privileges.py` has the full rule.
     """
     is_finalizing: bool = False
     """Whether this reconcile finalizes the LldapUser and leaves its account unmanaged in lldap.
@@ -218,11 +221,14 @@ class AccountFacts:
     It is also set in the dry run of such a deletion. It is false for a move to the recycle bin.
     """
     is_returning: bool = False
-    """Whether an LldapUser that was restored from a backup is about to adopt the account again."""
+    """Whether the account's LldapUser was restored from a backup, and has yet to adopt it again."""
     is_own_account: bool = False
     """Whether this is the account with which the operator logs in to lldap."""
     is_managed_elsewhere: bool = False
-    """Whether the account's LldapUser is in another cluster or in an unwatched namespace."""
+    """Whether the owner attribute names an LldapUser in another cluster or an unwatched namespace.
+
+    A cluster in LLDAP_DEAD_CLUSTERS does not count.
+    """
     is_untouchable: bool = False
     """Whether the account is in the recycle bin and its lock-out has not begun yet."""
     new_for_seconds: float = 0.0

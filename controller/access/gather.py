@@ -252,8 +252,8 @@ def _inclusions(
             continue
         elif not is_built_in(name) or view.may_join(owner.namespace, group):
             yield Inclusion(group, name, adds)
-        # In the remaining cases, the included group is built in and does not allow the namespace
-        # of the including LldapGroup. Existing members can be kept, but no members are added.
+        # In the remaining cases, the included group is built in, and the namespace of the including
+        # LldapGroup may not join it now. Existing members can be kept, but no members are added.
         elif is_from_release and _keeps_old_members(owner):
             yield Inclusion(group, name, adds=False, is_outdated=True)
         elif (seconds := _new_for_seconds(view, child)) or not view.is_active(child):
@@ -291,9 +291,9 @@ def _renamed_included_group(
 ) -> Group | None:
     """Return the renamed group that `name` in spec.includeGroups still refers to, or None.
 
-    The recorded grant has the id of the included group. `name` refers to that group if it is the
+    The recorded grant has the id of the included group. `name` can refer to that group if it is the
     group's former name, or the name that the group is about to get. `namesake` is the group that
-    has `name` in lldap now.
+    has `name` in lldap now, and may have taken the name over.
     """
     group = view.mirror.group(int(recorded.by)) if recorded.by.isdecimal() else None
     if group is None or (namesake is not None and namesake.id == group.id):
@@ -306,9 +306,9 @@ def _renamed_included_group(
 
 
 def _may_take_name(view: CacheView, namesake: Group, renamed: Group, grant: Grant) -> bool:
-    """Return whether the former name of the group `renamed` now refers to the group `namesake`.
+    """Return whether the group `namesake` may take over the former name of the group `renamed`.
 
-    The LldapGroup of `namesake` must be in the namespace of the grant or of the renamed group.
+    If `namesake` has an LldapGroup, it must be in the namespace of the grant or of `renamed`.
     Otherwise any tenant could remove members from a renamed group by creating a group with its
     former name.
     """
@@ -402,7 +402,7 @@ def _implied_grants(
 ) -> list[Grant]:
     """Return the grants that are missing from the record but that LldapMemberships imply.
 
-    Grants can be missing for three reasons. Version 0.1.0 kept no record of grants. Version 0.2
+    Grants can be missing for several reasons. Version 0.1.0 kept no record of grants. Version 0.2
     stored only one grant for each group. The copy in the LldapUser's status omits LldapMemberships
     that are in the same namespace as their group.
     """
@@ -424,7 +424,7 @@ def _implied_grants(
         and view.signed_edge(each) == edge
     ]
     # A disabled user gets generated LldapMemberships without joining the groups, so for that user
-    # these objects do not imply a grant.
+    # the mere existence of these objects does not imply a grant.
     if wants_name and not account.disabled:
         generated = view.memberships(user.id, group.display_name)
         proofs += (each for each in generated if _was_generated(view, account, group, each))
@@ -458,7 +458,7 @@ def _was_generated(view: CacheView, account: Account, group: Group, membership: 
     """
     status = membership.recorded
     if ready_of(status).get("reason") == Reason.DEPENDENCY_NOT_READY and "groupId" not in status:
-        # This LldapMembership never took effect, so the member must have been added in lldap.
+        # This LldapMembership is not in effect, so it does not show who added the member.
         return False
     owner, owner_attr = account.owner, parse_owner(account.user.attributes)
     is_owned = owner is not None and is_owned_by(membership, owner)

@@ -61,5 +61,5 @@ def is_generated(membership: Resource) -> bool:
 
 
 def is_owned_by(membership: Resource, user: Resource) -> bool:
-    """Return whether an owner reference of the LldapMembership has this LldapUser's uid."""
+    """Return whether the LldapMembership's controller owner reference has this LldapUser's uid."""
     return any(owner["uid"] == user.uid for owner in user_owners(membership.metadata))

@@ -1,9 +1,9 @@
 """Parses and formats the record of grants, which is the account's attribute kubernetes-grants.
 
 A grant is one cause for which the account is in a group. The attribute has one value for each
-grant, with the fields of `Grant` in their order. Values that begin with `author` say which operator
-recorded which grants. The value `revision` is a counter that reveals a restored database. Unknown
-values are kept and ignored. docs/adr/0004-grants.md describes the format.
+grant, with the fields of `Grant` in their order, except the author. Values that begin with `author`
+say which operator recorded which grants. The value `revision` is a counter that reveals a restored
+database. Unknown values are kept and ignored. docs/adr/0004-grants.md describes the format.
 """
 
 import enum
@@ -32,7 +32,7 @@ class Source(enum.StrEnum):
     MEMBERSHIP = "membership"
     INCLUDE = "include"
     SESSION = "session"
-    """Not a grant, but a note that the account has left a built-in group.
+    """Not a grant, but a note that the account has left a built-in group or is about to leave it.
 
     A login token that was issued before may still carry the group's privileges.
     """
@@ -60,7 +60,8 @@ class Grant:
     shared: bool = False
     """Whether the grant crossed namespaces when it was recorded.
 
-    That is the case if the LldapGroup was not in the namespace that asked for the membership.
+    That is the case if the group had an LldapGroup outside the namespace that asked for the
+    membership. In a grant that was inferred from an LldapMembership, it can be false even then.
     """
     namespace: str = ""
     """The namespace of the object that asked for the membership."""
@@ -77,7 +78,7 @@ class Grant:
     is `ENDED` if the grant of an LldapMembership or of spec.groups is marked as ended.
     """
     name: str = ""
-    """The group name that the spec wrote. This name keeps working after that group is renamed.
+    """The group name that the spec wrote. It normally keeps working after that group is renamed.
 
     In an includeGroups grant, it names the included group, not the group with `group_id`.
     """
@@ -95,7 +96,10 @@ class Grant:
 
     @property
     def has_membership(self) -> bool:
-        """Whether this is the grant of an LldapMembership that was not deleted with Retain."""
+        """Whether this is the grant of an LldapMembership, and still has the digest of its name.
+
+        The digest is cleared when the member is retained, for example after a deletion with Retain.
+        """
         return self.source is Source.MEMBERSHIP and bool(self.by)
 
     def __str__(self) -> str:
@@ -111,7 +115,7 @@ class GrantRecord:
 
     grants: Mapping[int, tuple[Grant, ...]] = field(default_factory=dict)
     sessions: Mapping[int, Grant] = field(default_factory=dict)
-    """Notes on the built-in groups that the account has left without its sessions being ended."""
+    """Notes on built-in groups that the account has left or is leaving, while a logout is due."""
     revision: int = 0
     """A counter that grows when the grant of an LldapMembership is erased.
 
@@ -185,7 +189,7 @@ def parse_grants(values: Iterable[str]) -> dict[int, Grant]:
     """Return the last grant in `values` for each group, keyed by group id.
 
     `format_record` sorts the values so that this is an includeGroups grant only if the group has no
-    other grant.
+    grant from another source. A session note is returned like a grant.
     """
     return {grant.group_id: grant for grant in map(parse_grant, values) if grant is not None}
 
