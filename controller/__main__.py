@@ -15,7 +15,7 @@ _ENDING_ON_LINUX = ("POLL", "PWR", "STKFLT")
 def main(program: str = PROGRAM) -> int:
     """Run the command line and return the exit code.
 
-    The signal handlers are installed before the commands are imported. The import takes half a
+    The signal handlers are installed before the commands are imported. The import can take half a
     second, and PID 1 of a container would ignore a SIGTERM that arrived without a handler. The
     `run` command later replaces these handlers with its own.
     """
@@ -54,7 +54,7 @@ def _other_ending_signals() -> list[int]:
     """Return the terminating signals, besides SIGTERM and SIGINT, that need a clean-up handler.
 
     Signals that the parent process has set to be ignored, as nohup does with SIGHUP, are left out.
-    The list is empty for the `run` command.
+    The list is empty if the first argument is `run`.
     """
     if sys.argv[1:2] == ["run"]:
         return []
@@ -66,9 +66,10 @@ def _other_ending_signals() -> list[int]:
 def _ended(number: int, _frame: FrameType | None) -> None:
     """Handle a terminating signal by exiting with 128 plus its number, as shells expect.
 
-    The `run` command exits with 0 instead, because it uses this handler only before it starts work.
+    If the first argument is `run`, exit with 0 instead, because that command uses this handler only
+    before it starts work.
     """
-    # A closing terminal sends two signals, and the second one must not interrupt the clean-up.
+    # A closing terminal can send two signals, and the second one must not interrupt the clean-up.
     for each in signal.valid_signals():
         if signal.getsignal(each) is _ended:
             signal.signal(each, lambda *_: None)

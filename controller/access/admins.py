@@ -11,7 +11,7 @@ WAY_BACK = "docs/run/locked-out.md"
 
 
 def other_admins(mirror: Mirror, own_user: str) -> set[str]:
-    """Return the members of lldap_admin, without the operator and disabled accounts."""
+    """Return the members of lldap_admin, without the operator and locked-out accounts."""
     group = mirror.group_by_name(LLDAP_ADMIN)
     users = filter(None, map(mirror.user, mirror.members(group.id) if group else ()))
     return {each.id for each in users if each.id != own_user and not has_disabled_address(each)}
@@ -20,11 +20,11 @@ def other_admins(mirror: Mirror, own_user: str) -> set[str]:
 def is_last_admin(mirror: Mirror, own_user: str, user_id: str) -> bool:
     """Return whether the account is an admin, and all other admins are in the recycle bin.
 
-    The operator's own account and disabled accounts are not counted as admins.
+    The operator's own account and locked-out accounts are not counted as admins.
 
     An account also counts if the operator noted it as the last admin when it left lldap_admin. That
     is needed when an LldapUser and its LldapMembership are deleted together, because the membership
-    ends first.
+    can end first.
     """
     admins = other_admins(mirror, own_user)
     group, user = mirror.group_by_name(LLDAP_ADMIN), mirror.user(user_id)

@@ -56,9 +56,9 @@ class Account:
 class CacheView:
     """A thread-safe view of the informer cache and the lldap cache (`Mirror`) at the time `now`.
 
-    An object owns an account or group if the owner attribute in lldap names that object. If the
-    attribute is missing or names an object that is gone, a status that the operator has signed also
-    counts. Naming the account or group in a spec or in an unsigned status is not enough.
+    An object normally owns an account or group if the owner attribute in lldap names that object.
+    If the attribute is missing or names an object that is gone, a status that the operator has
+    signed also counts. Naming the account or group in a spec or an unsigned status is not enough.
     """
 
     settings: Settings
@@ -83,9 +83,13 @@ class CacheView:
 
     An example is deletionPolicy Retain. A move to the recycle bin does not count. While this is
     set, an LldapUser still counts as its account's owner, but an LldapGroup counts as already gone.
+    For an LldapGroup, it is set only to preview what happens after the deletion.
     """
     password_fails: bool = False
-    """Whether the dry run of an LldapUser found that replacing the password would fail."""
+    """Whether the dry run of an LldapUser found that replacing the password would fail.
+
+    It is set only for an account that may join no group until its password is replaced.
+    """
     admissions: Mapping[str, Resource | None] = field(default_factory=dict)
     """The admission results for generated LldapMemberships that the informer cache may lack.
 
@@ -181,7 +185,8 @@ class CacheView:
     def copy_lock_out_to_status(self, owner: Resource, user: User) -> None:
         """Write the uid of the earlier LldapUser that disabled the account to status.disabledBy.
 
-        The uid is signed. Both fields are cleared if no earlier LldapUser's lock-out applies.
+        If the operator has a signing key, status.disabledBySeal gets the uid's signature. Both
+        fields are cleared if no earlier LldapUser's lock-out applies.
         """
         uid = self.inherited_lock_out(owner, user) or None
         signature = uid and self.signer.sign(owner.uid, self.settings.instance, (DISABLED_BY, uid))
@@ -213,9 +218,9 @@ class CacheView:
         """Name this operator as the author of a recovered grant that would otherwise look old.
 
         The copy in an LldapUser's status names no authors, and neither did release 0.2. Grants of
-        that release keep a member whom includeGroups, or a group that has moved to another
-        namespace, no longer allows. A recovered grant gets that exception only if the LldapGroup's
-        status shows that the group has such members.
+        that release can keep a member whom includeGroups, or a group that has moved to another
+        namespace, no longer allows. So a recovered grant from includeGroups or for a moved group
+        gets an author, unless the LldapGroup's status shows that the group has such members.
         """
         group = None if grant.author else self.mirror.group(grant.group_id)
         owner = self.owner(group) if group else None

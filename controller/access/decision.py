@@ -39,7 +39,7 @@ def decide(account: AccountFacts, group: GroupFacts) -> Decision:
     """Decide whether the account belongs in the group.
 
     Combine the grants, and then apply the exceptions for disabled accounts, protected accounts and
-    pending admission. The recycle bin's lock-out removes members without calling this function.
+    pending admission. The recycle bin's lock-out removes members regardless of this decision.
     """
     recorded = (*group.grants, *group.foreign_grants)
     if account.is_own_account:
@@ -65,7 +65,8 @@ def decide(account: AccountFacts, group: GroupFacts) -> Decision:
 def _join(account: AccountFacts, group: GroupFacts, included: list[Evaluation]) -> Decision:
     """Combine the evaluations of all grants for the group into one decision.
 
-    The account joins if at least one grant is active, and leaves when its last grant has ended.
+    The account normally joins if at least one grant is active, and leaves when its last grant has
+    ended. exactMembers can remove it too.
     """
     written = membership.evaluate(account, group)
     if any(each.cause is Cause.RETAINED for each in written):
@@ -119,7 +120,7 @@ def _strongest(effective: list[Evaluation]) -> tuple[Verdict, Evaluation]:
 def _to_record(effective: list[Evaluation], evaluations: list[Evaluation]) -> list[Evaluation]:
     """Return the evaluations whose grants are to be stored in the record of grants.
 
-    An ended grant stays recorded while a name in spec.groups or an LldapMembership waits for
+    An ended grant can stay recorded while a name in spec.groups or an LldapMembership waits for
     admission or for its finalizer. Otherwise the waiting member could be mistaken for a member that
     was added in lldap, or for a member that is only there through includeGroups.
     """
@@ -183,8 +184,8 @@ def _ask_group_owner(
 ) -> Evaluation:
     """End the evaluated grant if the group's LldapGroup does not allow the grant's namespace.
 
-    The exceptions below keep the member during a move of the group, an upgrade, a new install or a
-    restore.
+    An LldapGroup that is not active (for example, paused) ends no grant. The other exceptions keep
+    the member during a move of the group, an upgrade, a new install or a restore.
     """
     owner, namespace = group.owner, evaluation.namespace
     if owner is None or not (namespace and group.is_active) or _allows(owner, group, namespace):
@@ -194,7 +195,7 @@ def _ask_group_owner(
     if grant is not None and has_moved:
         if group.is_built_in or owner.namespace in account.waiting_namespaces:
             # The group has moved to another namespace. Keep the member if the group is built in
-            # (see `_is_out_of_reach`), or if an LldapUser there is waiting to adopt the account.
+            # (see `_is_out_of_reach`), or if an LldapUser there owns the account or may adopt it.
             return evaluation
         if grant.author is None and group.keeps_old_members:
             return evaluation._replace(is_outdated=True)
@@ -223,10 +224,10 @@ def _allows(owner: Resource, group: GroupFacts, namespace: str) -> bool:
 
 
 def _is_refused(account: AccountFacts, group: GroupFacts, evaluation: Evaluation) -> bool:
-    """Return whether the group's allowedNamespaces refuses the namespace of the grant.
+    """Return whether `_ask_group_owner` ends the grant because its namespace is not allowed.
 
     This is also checked for a grant that has already ended for another cause, such as a deleted
-    LldapMembership.
+    LldapMembership. The result is False for an includeGroups grant.
     """
     grant = evaluation.grant
     if evaluation.state is GrantState.ENDED and grant and grant.source is not Source.INCLUDE:
@@ -239,7 +240,7 @@ def _is_refused(account: AccountFacts, group: GroupFacts, evaluation: Evaluation
 def _is_undeclared_member(
     account: AccountFacts, group: GroupFacts, effective: list[Evaluation]
 ) -> bool:
-    """Return whether the group has exactMembers and no object declares this member."""
+    """Return whether the group's exactMembers has to remove this member as undeclared."""
     owner = group.owner
     if owner is None or not (group.is_member and group.is_active and is_exact(owner)):
         return False
@@ -257,7 +258,7 @@ def _is_undeclared_member(
 
     return not (
         any(map(counts, effective))
-        # An explicit LldapMembership in the LldapGroup's namespace protects its account from
+        # An explicit LldapMembership in the LldapGroup's namespace can protect its account from
         # exactMembers even if the account has no LldapUser, as is usual for lldap's initial admin.
         or any(
             exempts(m.resource, owner, group.group) for m in group.memberships if not m.has_expired
@@ -273,7 +274,7 @@ def _is_undeclared_member(
 def _obstacle(account: AccountFacts, group: GroupFacts) -> Cause | None:
     """Return the cause that keeps the account from joining the group, or None.
 
-    The caller then changes the verdict from JOIN to KEEP, which does not remove an existing member.
+    `decide` then changes the verdict from JOIN to KEEP, which does not remove an existing member.
     """
     if account.is_disabled:
         return Cause.DISABLED
@@ -285,7 +286,7 @@ def _obstacle(account: AccountFacts, group: GroupFacts) -> Cause | None:
 
 
 def _is_included_once_admitted(account: AccountFacts, group: GroupFacts) -> bool:
-    """Return whether includeGroups would keep this member once pending admissions succeed.
+    """Return whether includeGroups would ask for this member once pending admissions succeed.
 
     Removing the member now would be pointless, because the operator would add it again as soon as
     the API server admits the generated LldapMembership for the included group.

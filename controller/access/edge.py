@@ -40,5 +40,5 @@ class Edge:
 
     @property
     def signed_values(self) -> list[object]:
-        """The values that the signature in the LldapMembership's status covers."""
+        """The values of this edge that the signature in the LldapMembership's status covers."""
         return [self.user_uuid, self.group_id, self.group_uuid]

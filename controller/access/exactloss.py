@@ -12,8 +12,8 @@ from controller.access.verdict import Cause, Decision, Verdict
 def leaves_after_deletion(plan: AccessPlan) -> list[Decision]:
     """Return the removals that follow once the deletion in `plan` has been carried out.
 
-    These are the groups whose exactMembers then removes the account, and the groups that include
-    them. The list is empty if exactMembers removes the account from no group.
+    They include the removals by exactMembers, and those that follow through includeGroups. The list
+    is empty if exactMembers removes the account from no group.
     """
     facts = _once_applied(plan)
     if facts.is_finalizing:
@@ -44,8 +44,8 @@ def _once_applied(plan: AccessPlan) -> AccountFacts:
 def _overdue(group: GroupFacts) -> GroupFacts:
     """Return the facts of a group with exactMembers as they will be after its one-minute wait.
 
-    LldapMemberships that are being deleted with Retain are left out, because they protect their
-    member from exactMembers only while they exist.
+    Active LldapMemberships that are being deleted with Retain are left out, because they protect
+    their member from exactMembers only while they exist.
     """
     if group.owner is None or not is_exact(group.owner):
         return group
