@@ -8,7 +8,6 @@ import datetime
 from controller.access.lockout import is_locked_out
 from controller.api import DeletionPolicy, Origin
 from controller.api.commands import FOLDER, command_line, purge_command
-from controller.api.shared import parse_expiry
 from controller.commands.checks.owners import describe_coming_loss, label_of
 from controller.commands.cluster.installers import how_to_get_guards
 from controller.commands.doctor.findings import Findings
@@ -121,21 +120,14 @@ def has_lost_access(entry: Entry, state: RecycleState) -> bool:
 def _has_lost_password(entry: Entry, state: RecycleState, now: datetime.datetime) -> bool:
     """Return whether an unconfirmed deletion destroyed the account's password within the last day.
 
-    An account does not count if it had expired or was disabled, because it would have lost its
-    password without the deletion too. The password of a disabled account is older than the
-    deletion. lldap before 0.6.3 reports no password dates. There, a disabled account is recognised
-    only if its password record names the LldapUser that disabled it, which requires
-    LLDAP_RECREATE_DELETED_ACCOUNTS to be false.
+    An account does not count if it had expired, or if its password record names an LldapUser that
+    disabled it, because it would have lost its password without the deletion too. The record gets
+    that name only if LLDAP_RECREATE_DELETED_ACCOUNTS is false.
     """
     if not isinstance(entry, User) or not state.is_locked_out or state.is_confirmed:
         return False
     record = read_record(entry)
-    changed_at = parse_expiry(entry.password_modified_date) or state.deleted_at
-    was_out = (
-        state.had_expired
-        or (record is not None and bool(record.disabled_by))
-        or (is_locked_out(entry) and changed_at < state.deleted_at)
-    )
+    was_out = state.had_expired or (record is not None and bool(record.disabled_by))
     return not was_out and now - state.lock_out_at < _ONE_PRUNE
 
 

@@ -13,7 +13,6 @@ from controller.access.cacheview import CacheView
 from controller.access.lockout import is_locked_out
 from controller.access.specs import user_id_of
 from controller.api import LLDAP_GROUP, LLDAP_USER, webui
-from controller.login.record import read_record
 from controller.ownership.entries import Entry, page_of
 from controller.ownership.recyclestate import (
     RENAMED_PREFIX,
@@ -73,13 +72,6 @@ class BinLockOut:
         The caller must hold the account's lock.
         """
         is_precaution = state.is_locked_out and self._is_disabled(user)
-        # If the account was disabled before its deletion, keep the random password of that
-        # lock-out, because its date shows `doctor` that the deletion destroyed no password. Repeat
-        # the lock-out if lldap reports no password dates, or if sessions may have stayed open.
-        record = read_record(user)
-        is_settled = self._is_disabled(user) and bool(
-            user.password_modified_date and record and not record.sessions
-        )
         if not state.is_locked_out:
             state = replace(
                 state,
@@ -91,7 +83,7 @@ class BinLockOut:
         failures = Failures()
         with failures.deferred():
             self._leave_all_groups(self.directory.latest(user), state)
-        is_done = is_settled or self.logins.lock_out(self.directory.latest(user))
+        is_done = self.logins.lock_out(self.directory.latest(user))
         failures.raise_first()
         if not (is_done and self._is_disabled(self.directory.latest(user))):
             return False

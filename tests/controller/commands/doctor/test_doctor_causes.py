@@ -21,7 +21,6 @@ from tests.support.oneadmin import (
     command,
     confirm,
     has_own_password,
-    restart,
     wait,
 )
 
@@ -134,18 +133,6 @@ def test_doctor_warns_for_a_day_after_unconfirmed_deletions_destroy_three_passwo
     assert ["3 passwords: ann, ben, cem" in each for each in alarms] == [True] * (how == "slowly")
     wait(bed, 86_400)
     assert doctor(bed) == [listing]
-
-
-def test_doctor_does_not_count_password_of_account_that_was_disabled_before_deletion(bed):
-    # With this setting, the password record does not name the LldapUser that disabled the account.
-    restart(bed, LLDAP_RECREATE_DELETED_ACCOUNTS="true")
-    planning.apply(bed, [person("ann", disabled=True)])
-    wait(bed)
-    for name in PEOPLE:
-        bed.delete(USER, name)
-        wait(bed, PAST_THE_DELAY)
-    assert "2 passwords: ben, cem" in doctor(bed, LLDAP_MASS_DELETION_THRESHOLD="2")[0]
-    assert not has_own_password(bed, "ann")
 
 
 def test_doctor_reports_deletion_policies_that_do_not_suit_mass_deletion_settings(bed):
