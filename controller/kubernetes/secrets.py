@@ -27,7 +27,7 @@ class Secrets:
     """Reads and writes Secrets on the API server. It is thread-safe.
 
     A patch or deletion fails if the Secret has changed since the caller read it. Errors of the REST
-    client are raised.
+    client are raised, except that `read` and `delete` accept a missing Secret.
     """
 
     def __init__(self, rest: RestClient, kube: Kube) -> None:

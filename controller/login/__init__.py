@@ -1,8 +1,8 @@
 """Decides when an account's password is set, and when the account is locked out.
 
-lldap does not report whether an account has a password, and the operator must not overwrite a
-password that a person chose. So the operator keeps track of what it has done. This package does no
-I/O. `controller.reconcilers.login` carries out its decisions.
+lldap does not report whether an account has a password, and the operator must not accidentally
+overwrite a password that a person chose. So the operator keeps track of what it has done. This
+package does no I/O. `controller.reconcilers.login` carries out its decisions.
 
 - The *password record* is the lldap attribute `kubernetes-password-state`. Its *stage* says what
   the operator last did to the password, or is about to do.

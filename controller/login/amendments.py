@@ -15,8 +15,8 @@ from controller.login.transitions import Transition, advance
 from controller.telemetry.events import EventReason
 
 # lldap before 0.6.3 does not report when a password was set, so the operator would not notice that
-# a person has set a password. On those versions, a pending first password is cancelled after this
-# time.
+# a person has set a password. On those versions, a pending first password of InitialOnly or
+# GenerateOnce is cancelled after this time, unless reset-password-at requests it.
 LAPSE_SECONDS: Final = 120
 
 
@@ -66,8 +66,8 @@ def _follow_dates(facts: LoginFacts) -> Amend | None:
     """Update the password record when lldap starts or stops reporting password dates.
 
     An upgrade to lldap 0.6.3 gives every password the date of the upgrade. Comparing dates then no
-    longer shows whether a person has changed the password, so a stage that relies on that
-    comparison becomes UNKNOWN.
+    longer shows whether a person has changed the password, so a stage in DESCRIBING_ONE_DATE
+    becomes UNKNOWN.
     """
     record = facts.record
     if record is None or (facts.has_dates and not facts.have_dates_appeared):

@@ -110,7 +110,7 @@ def plan_password(facts: LoginFacts) -> PasswordPlan:
 def decide_undone(facts: LoginFacts) -> ReportUndone | None:
     """Return a Warning action if a restore of lldap has undone a reset whose annotation is gone.
 
-    While the annotation reset-password-at is still set, `decide_amendment` produces that Warning.
+    While the annotation reset-password-at is still set, `decide_amendment` decides whether to warn.
     """
     return (
         ReportUndone((undone_notice(facts),))
@@ -122,7 +122,8 @@ def decide_undone(facts: LoginFacts) -> ReportUndone | None:
 def decide_by_policy(facts: LoginFacts) -> PasswordAction | None:
     """Return the action that spec.passwordPolicy requires, or None if there is nothing to do.
 
-    The password record in `facts` must already include the update from `decide_amendment`.
+    If the action is to be carried out, the password record in `facts` must already include the
+    update from `decide_amendment`.
     """
     if facts.enforces:
         return None if facts.is_secret_settled else Enforce()
@@ -136,7 +137,7 @@ def decide_by_policy(facts: LoginFacts) -> PasswordAction | None:
 
 
 def describe(facts: LoginFacts, action: PasswordAction) -> str:
-    """Return the text that a dry run shows for the action, or "" if the action is not listed."""
+    """Return a short description of the action for a dry run's plan, or "" if it has none."""
     is_generated = facts.policy in GENERATING
     match action:
         case Amend() | ReportUndone():
@@ -166,8 +167,8 @@ def initial_record(policy: PasswordPolicy, uid: str, key: str | None, now: int) 
 def decide_key(facts: LoginFacts) -> FollowKey | None:
     """Return FollowKey if the recorded fingerprint of lldap's private key needs to be rechecked.
 
-    A password stops working when that key changes. The policies Manage and Generate need no action
-    here, because they set the Secret's password again.
+    A password stops working when that key changes. An enabled account with the policy Manage or
+    Generate needs no action here, because those policies set the Secret's password again.
     """
     if facts.server_key is None or facts.enforces:
         return None
@@ -190,7 +191,7 @@ PASSWORD_DECISIONS: Final[Sequence[Callable[[LoginFacts], PasswordAction | None]
 
 
 def _has_left_former_key(facts: LoginFacts) -> bool:
-    """Return whether the account has no password left that was set under lldap's former key."""
+    """Return whether the account is known not to need lldap's former key for its password."""
     invalid_date = facts.invalid_date
     if facts.is_disabled:
         return True

@@ -27,7 +27,7 @@ from lldap import User
 WITHOUT_PASSWORD: Final = frozenset({Stage.NONE, Stage.DUE, Stage.LOST})
 """The stages of the password record in which an enabled account has no usable password."""
 DESCRIBING_ONE_DATE: Final = WITHOUT_PASSWORD | {Stage.RESET, Stage.FIRST}
-"""The stages of the password record that hold only until lldap reports another password date."""
+"""The recorded stages that `LoginFacts.stage` discards if lldap reports another password date."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -47,7 +47,7 @@ class LoginFacts:
     reset_value: str | None = None
     """The value of the annotation reset-password-at, or None if the LldapUser lacks it."""
     is_new_spec: bool = False
-    """Whether no reconcile has acted on the LldapUser's current metadata.generation yet."""
+    """Whether the LldapUser's metadata.generation counts as not reconciled, as after a dry run."""
     is_full_reconcile: bool = False
     """Whether the annotation reconcile-at has a new value."""
     now: int = 0
@@ -61,7 +61,7 @@ class LoginFacts:
     status: PasswordStatus
     """The password fields of the status, including this reconcile's unsaved changes."""
     stored: PasswordStatus
-    """The password fields of the status as it is stored in the API server."""
+    """The password fields of the status as it was last received from the API server."""
     is_stored_for_account: bool = True
 
     secret_version: Object | None = None
@@ -71,11 +71,12 @@ class LoginFacts:
     """
     has_generated_secret: bool = False
     is_secret_renamed: bool = False
-    """Whether the generated Secret's name in the status differs from the name in the spec."""
+    """Whether the policy generates a Secret that the status does not list under the spec's name."""
     is_secret_foreign: bool = False
     """Whether the spec names an existing Secret that was not generated for this account.
 
-    It is false if the policy generates no Secret.
+    It is false if the policy generates no Secret, or if the Secret is a generated one that is tied
+    to no account.
     """
     is_secret_checked: bool = True
     """Whether the generated Secret was compared with the settings since the operator started.
@@ -177,7 +178,7 @@ class LoginFacts:
 
     @property
     def have_dates_appeared(self) -> bool:
-        """Whether lldap was upgraded to 0.6.3 or later since the password record was written."""
+        """Whether the password record shows that it predates lldap's upgrade to 0.6.3 or later."""
         record, created = self.record, self.user.creation_date
         if record is None or not self.has_dates:
             return False
@@ -219,7 +220,10 @@ class LoginFacts:
 
     @property
     def is_first_password_due(self) -> bool:
-        """Whether InitialOnly or GenerateOnce must set a first password, or finish setting it."""
+        """Whether InitialOnly or GenerateOnce must set a first password, or finish setting it.
+
+        It can also be true under other policies, so check `sets_once` as well.
+        """
         stage, record = self.stage, self.record
         if stage in {Stage.RESET, Stage.SETTING}:
             return True
@@ -247,7 +251,10 @@ class LoginFacts:
 
     @property
     def is_revoked(self) -> bool:
-        """Whether the account still has the random password that was set to lock it out."""
+        """Whether the status shows a confirmed lock-out, and lldap shows no password change since.
+
+        It is false if the password record has a stage other than REVOKED.
+        """
         is_recorded = self.record is None or self.record.stage is Stage.REVOKED
         return is_recorded and self.has_date(self.status.revoked_date)
 
@@ -302,7 +309,10 @@ class LoginFacts:
 
     @property
     def is_recently_verified(self) -> bool:
-        """Whether the last verification of the password still holds and need not be repeated."""
+        """Whether a verification that the status shows still holds and need not be repeated.
+
+        The caller must check that the status shows one, and that it is of the Secret's password.
+        """
         if self.is_full_reconcile or not self.has_date(self.status.date):
             return False
         if self.server_key not in {None, self.status.server_key}:

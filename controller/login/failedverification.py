@@ -49,7 +49,7 @@ def _describes_last_verification(facts: LoginFacts) -> bool:
     """Return whether the password record and the status describe the same verified password.
 
     They can differ after lldap's database is restored from a backup, which may hold an earlier
-    first password.
+    first password. The result is True if the account has no password record.
     """
     record, version = facts.record, (facts.status.secret or {}).get("resourceVersion")
     if record is None:
