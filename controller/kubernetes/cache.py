@@ -64,7 +64,7 @@ ENDS = "ends"
 # Indexes the objects that have a deletionTimestamp by their remaining finalizers.
 DELETING = "deleting"
 # Indexes generated password Secrets by `namespace/instance/username`, and by the uid of the
-# LldapUser in their owner references.
+# LldapUser that their owner references name as the controller.
 ACCOUNT = "account"
 
 GENERATED_LABELS: Final = {"app.kubernetes.io/managed-by": FIELD_MANAGER}
@@ -77,6 +77,9 @@ class Cache:
 
     It is thread-safe. Results may lag behind the API server, so do not base a deletion on them
     alone. Arguments that name a user or group must be normalized with `user_key` or `group_key`.
+
+    Only `get`, `all`, `generations` and `memberships_of_other_instances` return objects whose label
+    names another operator instance.
     """
 
     def __init__(self, listers: Mapping[str, Lister], secrets: Lister) -> None:
@@ -134,7 +137,8 @@ class Cache:
     def memberships_of_other_instances(self, namespace: str) -> list[Resource]:
         """Return the LldapMemberships in `namespace` that belong to other operator instances.
 
-        They are recognized by their missing spec, because the cache keeps only their metadata.
+        They are recognized by their missing spec, because the cache keeps only their metadata. One
+        that this instance still has to release keeps its spec, so it is not returned.
         """
         found = self._listers[LLDAP_MEMBERSHIP.kind].list()
         stubs = (Resource(each) for each in found if "spec" not in each)
@@ -149,19 +153,22 @@ class Cache:
         return [Resource(o) for o in self._listers[kind.kind].by_index(DELETING, kind.finalizer)]
 
     def generations(self, kind: Kind) -> dict[str, int]:
-        """Return the generation of every object of the kind, by uid."""
+        """Return the generation of every cached object of the kind, by uid.
+
+        The generation is 0 for an object that `stub_foreign` has reduced to its identity.
+        """
         found = (each["metadata"] for each in self._listers[kind.kind].list())
         return {each["uid"]: each.get("generation", 0) for each in found}
 
     def generated_secrets(self, account: str) -> list[str]:
-        """Return the names of the password Secrets that the operator generated for an account.
+        """Return the names of the generated password Secrets that are tied to an account.
 
         `account` is either `namespace/instance/username` or the uid of the owning LldapUser.
         """
         return sorted(each["metadata"]["name"] for each in self._secrets.by_index(ACCOUNT, account))
 
     def users_of_secret(self, key: str) -> list[Resource]:
-        """Return the LldapUsers whose password is in the Secret with the `namespace/name` `key`."""
+        """Return the LldapUsers whose password Secret has the `namespace/name` `key`."""
         return [Resource(o) for o in self._listers[LLDAP_USER.kind].by_index(SECRET, key)]
 
     def naming_attribute(self, target: str, name: str) -> list[Resource]:
@@ -184,7 +191,7 @@ class Cache:
         return self.active_by_lldap_name(LLDAP_ATTRIBUTE_SCHEMA, attribute_index_key(target, name))
 
     def all(self, kind: Kind) -> list[Resource]:
-        """Return every cached object of the kind. Those of other instances have only metadata."""
+        """Return every cached object of the kind. Those of other instances may lack a spec."""
         return [Resource(found) for found in self._listers[kind.kind].list()]
 
     def usernames(self) -> Sequence[str]:
@@ -194,7 +201,7 @@ class Cache:
     def secret_accounts(self, namespace: str, name: str) -> list[str] | None:
         """Return the index keys that identify the account of a generated password Secret.
 
-        The result is None if the Secret is not cached or the operator did not generate it.
+        The result is None if the Secret is not cached or lacks the label of generated Secrets.
         """
         accounts: list[str] | None = (self._secrets.get(namespace, name) or {}).get(ACCOUNT)
         return accounts
@@ -213,9 +220,10 @@ class Cache:
 def stub_foreign(instance: str) -> Transform:
     """Return an informer transform that drops the fields which this operator does not read.
 
-    An object of another instance is reduced to its identity and its instance label. Other objects
-    lose managedFields and all annotations except the operator's. That saves memory, because kubectl
-    stores a copy of the whole object in an annotation.
+    An object of another instance is reduced to its identity and its instance label, unless this
+    instance still has to release it. Other objects lose managedFields and all annotations except
+    the operator's. That saves memory, because kubectl stores a copy of the whole object in an
+    annotation.
     """
 
     def transform(obj: Object) -> Object:
@@ -282,7 +290,7 @@ def user_owners(metadata: Object) -> list[Object]:
 def pair(user: str, group: str) -> str:
     """Return the index key for the membership of a user in a group.
 
-    A line break separates the two names, because neither name can contain one.
+    A line break separates the two names, because an LldapUser's username cannot contain one.
     """
     return f"{user_key(user)}\n{group_key(group)}"
 

@@ -28,7 +28,7 @@ if TYPE_CHECKING:
 _LOG = logging.getLogger("controller.cluster")
 
 RETRY_SECONDS = 2.0
-# An unchanged error is logged again after this many attempts, which take half a minute or more.
+# An unchanged error is logged once in this many attempts, which take half a minute or more.
 TOLD_EVERY = 15
 KUBE_SYSTEM = "/api/v1/namespaces/kube-system"
 # After these responses, reading the namespace kube-system is not retried, because it would not
@@ -91,8 +91,8 @@ class ClusterId:
     """Determines the cluster id that the operator writes into owner attributes in lldap.
 
     The id is LLDAP_CLUSTER_ID, or else the uid of the namespace kube-system. `step` retries reading
-    that namespace until the API server responds. If the operator has no permission to read it,
-    `mistake` holds the error. Call `step` from one thread only. The rest is thread-safe.
+    that namespace until it succeeds. After a 403 or 404 response it gives up, and `mistake` holds
+    the error. Call `step` from one thread only. The rest is thread-safe.
     """
 
     def __init__(self, configured: str | None, rest: RestClient) -> None:
@@ -108,11 +108,11 @@ class ClusterId:
         return self.value is not None or self.mistake is not None
 
     def check(self) -> str | None:
-        """Return why the cluster id is still unknown, for the readiness probe, or None if known."""
+        """Return a message for the readiness probe, or None if the cluster id is known."""
         return None if self.value is not None else self._failure
 
     def step(self) -> float:
-        """Read the cluster id if it is unknown, and return the seconds until the next attempt."""
+        """Read the cluster id unless `decided`, and return the seconds until the next attempt."""
         if self.decided:
             return FOREVER
         try:

@@ -159,7 +159,7 @@ class Kubeconfig:
             tls = self._contexts.get(settings) if url.scheme == "https" else None
             inline = tls if folder and any(Path(folder).iterdir()) else None
         # Read the token once, and do not use the refresh hook of the `kubernetes` package. During a
-        # token's last five minutes, that hook would renew it for every request.
+        # token's last five minutes, that hook could renew it for every request.
         token = settings.api_key.get("BearerToken")
         if hasattr(loader, "expiry"):
             expires = loader.expiry.timestamp()
@@ -274,9 +274,10 @@ def _impersonation(user: Mapping[str, Any]) -> dict[str, list[str]]:
 
 @contextlib.contextmanager
 def _blame(why: str) -> Iterator[None]:
-    """Replace any exception in the block with a ConfigError that has the explanation `why`.
+    """Replace an exception in the block with a ConfigError that has the explanation `why`.
 
-    The original message is left out, because it may contain credentials from the kubeconfig.
+    The original message is left out, because it may contain credentials from the kubeconfig. A YAML
+    error is explained by its file and line instead. A ConfigError is raised unchanged.
     """
     try:
         yield

@@ -55,7 +55,10 @@ def reserves_name(resource: Resource, *, is_named: bool = False) -> bool:
 
 
 def can_inherit(resource: Resource) -> bool:
-    """Return whether the object can take over a deleted object's account, group or attribute."""
+    """Return whether the object is in a state to take over an account, group or attribute.
+
+    The caller must check that it qualifies as the successor of the deleted owner.
+    """
     return not resource.deleting and not is_suspended(resource)
 
 
