@@ -14,8 +14,9 @@ MISTAKE = 2
 _OF_KUBECTL = ("--context", "--kubeconfig", "--namespace", "-n")
 SHELLS = ("bash", "zsh")
 
-# The settings that appear in a command's --help, each with its metavar and help text. The first
-# table is for commands that use a cluster, and the second for commands that only read files.
+# The settings that can appear in the --help of a command other than `run`, each with its metavar
+# and help text. The first table is for commands that use a cluster, and the second for commands
+# that only use files.
 _OF_THE_CLUSTER = {
     "lldap_instance": ("NAME", "The operator's instance, if there are several."),
     "kubeconfig": ("FILE", "The kubeconfig to use."),
@@ -85,7 +86,7 @@ def new_parser(
     """Build the parser for all commands, but add flags only to the commands named in `only`.
 
     Pass `runs=False` for help and completion. Commands other than `run` then get no hidden flags
-    for settings, and do not validate values, because the code for both is slow to import.
+    for settings, and skip their `type` functions, because the code for both is slow to import.
     """
     parser: argparse.ArgumentParser = _Parser(
         program,
@@ -163,8 +164,8 @@ def _add_flags(parser: argparse.ArgumentParser, command: Command) -> None:
             "--context", metavar="NAME", help="The context of the kubeconfig to use."
         )
     if command.finds_operator:
-        # If the command does not use -n to select objects, -n names the operator's namespace. The
-        # flux CLI uses -n in the same way.
+        # If the command has no -n option of its own, -n names the operator's namespace. The flux
+        # CLI uses -n in the same way.
         parser.add_argument(
             *([] if "namespace" in _destinations(parser) else ["-n", "--namespace"]),
             "--operator-namespace",
@@ -176,7 +177,10 @@ def _add_flags(parser: argparse.ArgumentParser, command: Command) -> None:
 
 
 def _add_hidden_settings(parser: argparse.ArgumentParser, command: Command) -> None:
-    """Add hidden flags for the command's remaining settings. `run --help` documents them."""
+    """Add hidden flags for the command's remaining settings.
+
+    `run --help` documents these flags, except for secrets such as the password.
+    """
     from controller.configuration.config import VARIABLES, flag_of  # noqa: PLC0415 - slow
 
     shown = _destinations(parser)

@@ -1,7 +1,8 @@
 """Parses hand-written or generated JSON, and tolerates mistakes whose meaning is unambiguous.
 
-Comments, trailing commas, Markdown fences and Python's `True`, `False` and `None` are accepted with
-a note. Other syntax errors are reported with their position and advice on how to fix them.
+For example, it accepts comments, trailing commas, Markdown fences and Python's `True`, `False` and
+`None`, in most cases with a note. A syntax error that is not tolerated is reported, usually with
+its position and advice on how to fix it.
 """
 
 import bisect

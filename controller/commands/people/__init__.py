@@ -3,7 +3,7 @@
 An admin or a help desk uses these commands to act on an account at once, without waiting for a
 GitOps sync. The commands change nothing in lldap themselves. They read or patch the account's
 LldapUser and wait for the operator, so the caller needs no credentials for lldap. The exception is
-`disable` for an account without an LldapUser, which has to read lldap to create that object.
+a `disable` that creates a new LldapUser, because it has to read lldap to build that object.
 
 A *lock-out* replaces an account's password and email address, and removes its groups. A *first
 password* is a password that the operator sets once, and that the person is meant to replace.

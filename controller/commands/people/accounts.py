@@ -58,7 +58,8 @@ class Accounts:
     def find_by_address(self, user: Resource) -> str | None:
         """Return the username of the lldap account that has this LldapUser's spec.email.
 
-        Return None if no account has that address, or if lldap cannot be read.
+        Return None if no account has that address, or if the lldap of the LldapUser's instance
+        cannot be read.
         """
         with suppress(*UNREADABLE):
             if self.serves(user):
@@ -69,7 +70,7 @@ class Accounts:
         """Return warning lines that name the account's built-in groups, such as lldap_admin.
 
         The groups are read from lldap, so they include groups that were assigned in the web UI. If
-        lldap cannot be read, only spec.groups is checked, and an extra line says so.
+        the account cannot be read there, only spec.groups is checked, and an extra line says so.
         """
         name, groups = lldap_name_of(user), set(named_groups(user))
         doubts = [f"lldap cannot be read, so only spec.groups of {name} was checked."]
@@ -92,9 +93,10 @@ class Accounts:
         return []
 
     def has_replaced_first_password(self, user: Resource) -> bool:
-        """Return whether the first password was changed in lldap without the operator noticing yet.
+        """Return whether lldap shows a change of the first password that the operator has not seen.
 
-        The generated Secret then holds an outdated password. Return False if lldap cannot be read.
+        After such a change, the generated Secret holds an outdated password. lldap before 0.6.3
+        does not show password changes. Return False if lldap cannot be read.
         """
         account = self.find(lldap_name_of(user))
         if account is None or account.uuid != user.recorded.get("uuid"):

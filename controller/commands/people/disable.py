@@ -77,9 +77,9 @@ class _Disable:
     def find(self, username: str) -> Resource | None:
         """Return the account's LldapUser, or None if it has none and is already locked out.
 
-        With --output, an account without an LldapUser gets a new object. That object has no uid,
-        because `lock` has yet to create it in the cluster. An account also gets a new object if its
-        LldapUser is in a namespace that may not adopt the account.
+        With --output, try to build a new object if the account has no LldapUser, or if
+        `_needs_trusted_namespace` is true for its LldapUser. The new object has no uid, because
+        `lock` has yet to create it in the cluster.
         """
         try:
             user = self._users.find(username)
@@ -112,8 +112,9 @@ class _Disable:
     def _needs_trusted_namespace(self, user: Resource) -> bool:
         """Return whether the LldapUser was refused its account outside the trusted namespace.
 
-        The trusted namespace is LLDAP_VIRTUAL_GROUP_NAMESPACE. Return False if lldap cannot be
-        read, because no new LldapUser can be built then.
+        The trusted namespace is LLDAP_VIRTUAL_GROUP_NAMESPACE. Return False for the operator's own
+        account, which no object manages. Also return False if the lldap of the LldapUser's instance
+        cannot be read, because no new LldapUser can be built then.
         """
         if not (was_refused_account(user) and self._users.accounts.serves(user)):
             return False
@@ -122,14 +123,14 @@ class _Disable:
         return user.namespace != config.lldap_virtual_group_namespace and not is_own_account
 
     def _adopt(self, username: str, refused: Resource | None = None) -> Resource | None:
-        """Build a disabled LldapUser for an account that has none, or return None if impossible.
+        """Build a new, disabled LldapUser for the account, or return None if `adopted_user` does.
 
         `refused` is an existing LldapUser that the operator did not allow to adopt the account.
         If the --output folder has no manifest for the account, keep the new manifest for `write`.
         """
         servers, folder = self._servers, None
         # A problem with the --output folder must not prevent the lock-out, so ignore it here.
-        # `write` reports the problem after the account has been disabled.
+        # `write` reports the problem after `lock` has created the disabled LldapUser.
         with suppress(OutputError):
             if self._files.path:
                 folder = self._files.folder_of(servers.config.lldap_instance)
@@ -160,9 +161,9 @@ class _Disable:
     ) -> AdoptedUser | None:
         """Build the LldapUser in LLDAP_VIRTUAL_GROUP_NAMESPACE, which may manage privileged users.
 
-        This is the fallback for an account that is too privileged for the namespace of `refused`.
-        If the caller chose that namespace with -n, or gave no --output, raise RefusedError with the
-        command that disables the account.
+        This is the fallback for an account that `refused` may not adopt, for example because the
+        account is too privileged for its namespace. If -n names another namespace than the trusted
+        one, or --output is missing, raise RefusedError with the `disable` command to run instead.
         """
         servers = self._servers
         trusted = servers.config.lldap_virtual_group_namespace
@@ -256,8 +257,9 @@ def _is_out(user: Resource) -> bool:
         raise RefusedError(f"spec.disabled of {user.key} was set back. Commit `disabled: true`")
     if reason in {Reason.DISABLED, Reason.DELETED_IN_LLDAP}:
         return True
-    # The operator locks the account out before it reconciles attributes, and Ready shows the first
-    # step that failed. So if the password is revoked, a later failure does not affect the lock-out.
+    # The operator locks the account out before it reconciles attributes, and Ready shows a failure
+    # of the lock-out in preference to a later one. So if the password is revoked, a later failure
+    # does not affect the lock-out.
     is_revoked = PasswordStatus(user.recorded).state == PasswordState.REVOKED
     if is_revoked and reason in {Reason.DEPENDENCY_NOT_READY, Reason.INVALID_SPEC}:
         return True

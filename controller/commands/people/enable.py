@@ -80,7 +80,7 @@ def _enable(servers: Servers, users: Users, files: Files, name: str) -> None:
 
 
 def _settle_file(files: Files, user: Resource) -> None:
-    """Remove spec.disabled from the LldapUser's manifest, if --output was given.
+    """Remove `disabled: true` from the LldapUser's manifest, if --output was given.
 
     Raise RefusedError if the edit fails, or if Flux, Argo CD or Helm may still apply the old
     manifest. Such a sync would lock the account out again and destroy its new password.

@@ -42,9 +42,9 @@ class Files:
         self._edit(user, written, {**spec, "disabled": True}, cause)
 
     def enable(self, user: Resource) -> bool:
-        """Remove spec.disabled from the LldapUser's manifest.
+        """Remove `disabled: true` from the spec of the LldapUser's manifest.
 
-        Return whether the manifest has an edit that has not been applied to the cluster yet.
+        Return whether the manifest seems to have an edit that has not reached the cluster yet.
         """
         written = self._find(user, "disabled")
         spec, cause = dict(written.body["spec"]), cause_of(written.body)
@@ -54,8 +54,8 @@ class Files:
             if not is_applied:
                 # The manifest needs no edit, but an earlier edit may still be waiting for a sync.
                 # Assume so if the change-cause annotation differs between the file and the cluster.
-                # Ignore the difference if a kustomize patch or a second manifest also defines the
-                # LldapUser, because that other file may set the annotation.
+                # Ignore the difference if a kustomize patch or a second manifest may also set the
+                # LldapUser's spec, because that other file may set the annotation too.
                 return not (is_synced or describe_other_sources(self._existing(user), written))
             if not application_of(user.raw) or (is_synced and cause.startswith("enabled at ")):
                 raise OutputError(f"the last apply had `disabled`, but {written.file.path} has not")
