@@ -17,8 +17,8 @@ from lldap import Directory
 def add_policies(folder: Folder, directory: Directory, config: Config, report: Report) -> None:
     """Add a deletionPolicy to each LldapUser and LldapGroup manifest in `folder` that has none.
 
-    Each manifest gets the policy that `adopt` or `create` would have written for it. Some manifests
-    are skipped, for example Kustomize patches and the LldapGroups of built-in groups.
+    The policy is chosen by rules like those of `adopt` and `create`. Some manifests are skipped,
+    for example Kustomize patches and the LldapGroups of built-in groups.
     """
     existing, changes = folder.existing, {}
     existing.match(directory)

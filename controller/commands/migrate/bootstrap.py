@@ -85,7 +85,7 @@ _YES_OR_NO: Final = {
 def _flag(value: object) -> bool | None:
     """Parse a boolean such as `true`, `yes`, `1` or `0.0`, or return None if it is unrecognized.
 
-    A missing or empty value counts as false.
+    A missing value or an empty string counts as false.
     """
     return _YES_OR_NO.get(_whole_number(str(value)) or str(value).strip().lower())
 
@@ -127,7 +127,7 @@ def _named(
 ) -> Iterator[tuple[str, Record]]:
     """Yield each record's name, taken from `field`, and the record with normalized field names.
 
-    A record without a usable name is reported and skipped.
+    A record is reported and skipped if `Record.required_text` returns None for its name.
     """
     for each in records:
         record = each.with_names(spellings, declared)
@@ -142,7 +142,7 @@ def _named(
 def _schemas(records: Iterator[Record]) -> dict[str, AttributeSchema]:
     """Return the attribute schemas, keyed by their names in lldap.
 
-    If two records define the same attribute, the first definition is used.
+    If two records define the same attribute, the first valid definition is used.
     """
     found: dict[str, AttributeSchema] = {}
     for name, record in _named(records, "name", "attribute", _OF_SCHEMAS):
@@ -276,7 +276,8 @@ class _Reading:
     def _group(self, name: str) -> str:
         """Return the normalized name of a group that appears in a user's `groups`.
 
-        If no group file defines the group, register it as undeclared and print a note.
+        If the group is neither built in nor defined in a group file, register it as undeclared and
+        print a note.
         """
         key = group_key(name)
         if key not in self._groups:
@@ -309,7 +310,7 @@ class _Reading:
         return found
 
     def _texts(self, name: str, schema: AttributeSchema | None, value: object) -> tuple[str, ...]:
-        """Convert an attribute's JSON value to the strings that bootstrap.sh would send to lldap.
+        """Convert an attribute's JSON value to strings for lldap, much as bootstrap.sh does.
 
         Raises InvalidValue if a value is unusable or does not fit the attribute's schema.
         """

@@ -68,8 +68,9 @@ class Record:
     def text(self, name: str) -> str | None:
         """Return the string in the field `name`, stripped and with its Unicode normalized.
 
-        Return None if the field is missing. Also return None, and report the problem, if the value
-        is not a string or looks like a placeholder or a number that a spreadsheet has altered.
+        A JSON number counts as a string. Return None if the field is missing or null. Also return
+        None, and report the problem, if the value is not a string or looks like a placeholder or a
+        number that a spreadsheet has altered.
         """
         value = self.fields.get(name)
         if value is None:
@@ -90,7 +91,8 @@ class Record:
     def required_text(self, name: str) -> str | None:
         """Return the string in a mandatory field, normalized in the same way as by `Record.text`.
 
-        If the field is missing or unusable, report the whole record as left out and return None.
+        If `Record.text` returns None, report the whole record as left out and return None. An empty
+        string is accepted.
         """
         text = self.text(name)
         if text is None:
@@ -113,7 +115,7 @@ class Record:
         lldap spells attribute names.
 
         If a field appears in two spellings, the spelling that bootstrap.sh reads takes precedence.
-        If neither is that spelling, the first takes precedence.
+        If neither is that spelling, the first takes precedence. A null gives way to any value.
         """
         fields: dict[str, object] = {}
         right = names.values()
@@ -165,7 +167,8 @@ class BootstrapFolder:
     """Reads the `*.json` files in the four subfolders that lldap's bootstrap.sh uses.
 
     The subfolders hold users, groups, user schemas and group schemas. Files are read in the order
-    of their names. Unreadable files and JSON values that are not objects are reported and skipped.
+    of their names. Unreadable files, and JSON values other than objects and null, are reported and
+    skipped.
     """
 
     def __init__(
@@ -178,9 +181,10 @@ class BootstrapFolder:
         """Locate the four subfolders of the bootstrap.sh folder at `path`.
 
         `folders` maps a default subfolder name, such as `user-configs`, to a path to use instead.
-        That path must exist if the default name is in `required`. Any other missing path is
-        replaced by a folder below `path` that matches its end. Without such a folder, the subfolder
-        is skipped, as in bootstrap.sh.
+        `_candidates` yields the places where that path is looked for. It must be found there if the
+        default name is in `required`. Otherwise, a missing absolute path may be replaced by a
+        folder below `path` that matches its end. A subfolder that is still missing is skipped, as
+        in bootstrap.sh.
 
         Raises FolderError if a required subfolder is missing, if no subfolder exists at all, or if
         access is denied.
@@ -207,8 +211,9 @@ class BootstrapFolder:
     def records(self, part: str) -> Iterator[Record]:
         """Yield a record for each JSON object in the subfolder `part`, such as `user-configs`.
 
-        Top-level JSON arrays are flattened. If the subfolder has no JSON file with content, the
-        JSON files embedded in its ConfigMap manifests are read instead.
+        Top-level JSON arrays are flattened. Empty objects, and objects that belong in another
+        subfolder, are skipped. If the subfolder has no readable JSON file with content, the JSON
+        files embedded in its ConfigMap manifests are read instead.
         """
         folder = self._folders[part]
         files = [path for path in _entries(folder) if _is_visible_file(path)]
@@ -223,7 +228,7 @@ class BootstrapFolder:
                     record.left_out("it is not an object: write it in { }")
 
     def _belongs(self, record: Record, part: str) -> bool:
-        """Return whether a record has the kind (user, group or attribute) that `part` should hold.
+        """Return whether a record's kind (user, group or attribute) suits `part`, or is unclear.
 
         A misplaced record is reported, unless the subfolder for its kind is this same directory. In
         that case the record is read together with the other records of its kind.
@@ -236,7 +241,7 @@ class BootstrapFolder:
         return False
 
     def report_unread(self) -> None:
-        """Report the files and subfolders that the import did not read.
+        """Report the files and subfolders that the import did not read, except most hidden ones.
 
         Call this after all records, passwords and avatars have been read. Raises FolderError if a
         folder cannot be listed.
@@ -320,7 +325,7 @@ class BootstrapFolder:
         """Yield each suffix of the absolute path `name`, joined to the bootstrap.sh folder.
 
         For `/run/secrets/zoe`, the suffixes are `run/secrets/zoe`, `secrets/zoe` and `zoe`, in this
-        order.
+        order. Yield nothing if the path is relative or has a `..` component.
         """
         path = PurePosixPath(name)
         if path.is_absolute() and ".." not in path.parts:

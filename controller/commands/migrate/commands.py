@@ -43,7 +43,8 @@ ALL: Final = 0
 PARTLY: Final = 1
 MISTAKE: Final = 2
 # This exit code means that the files could not be written, or that a request to lldap failed, for
-# example in an outage. A refused login, missing privileges or a proxy's 401 give MISTAKE instead.
+# example in an outage. A refused login, missing privileges, a feature that lldap lacks or a proxy's
+# 401 give MISTAKE instead.
 FAILED: Final = 3
 
 _USUAL_OPERATOR_NAMESPACE: Final = "lldap-operator"
@@ -98,7 +99,8 @@ def _add_policies(arguments: argparse.Namespace, servers: Servers, report: Repor
         why = "needs --output with your folder or file, and takes no NAME, -n or --invite."
         raise mistaken("--add-policies", why)
     # Without the guard against mass deletion, Retain is the only safe policy to write. But with
-    # Retain, removing a manifest would no longer delete the account as it does now, so refuse.
+    # Retain, removing a manifest would no longer delete an account that the operator created, so
+    # refuse.
     if not policies.has_guards(config):
         why = f"{policies.NO_GUARDS}. Install the setup for one admin first."
         raise mistaken("--add-policies", why)

@@ -33,6 +33,7 @@ def invitations_for(
     """Pair each lldap account or group that has a manifest with the invitation for that manifest.
 
     `objects` has each manifest together with the metadata.name that its invitation should name.
+    Built-in groups are skipped.
     """
     by_name = {(kind_of(each).kind, name_of(each)): each for each in entries}
     return [
@@ -111,7 +112,7 @@ class Inviter:
         """Write each invitation to its account or group in lldap, and print a summary.
 
         `is_named` is true if the user named the account or group and its object explicitly, with
-        --for. An owner that has been deleted is then replaced too.
+        --for. An owner that is known to be deleted is then replaced too.
 
         Errors of the lldap client propagate. Invitations that were already written stay in place.
         """
@@ -188,7 +189,7 @@ class Inviter:
     ) -> bool:
         """Return whether the invitation may overwrite an owner attribute that names an object.
 
-        This is allowed in two cases:
+        This can be allowed only in two cases:
 
         - The owning object is known to be deleted, and the user named the entry with --for
           (`is_named`).
