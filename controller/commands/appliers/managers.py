@@ -13,7 +13,7 @@ from controller.harness import Object
 
 FLUX: Final = "kustomize.toolkit.fluxcd.io"
 LAST_APPLIED: Final = "kubectl.kubernetes.io/last-applied-configuration"
-# Flux, Argo CD, Helm and kubectl add these labels when they apply a manifest. An object in the
+# Flux, Argo CD, Helm or kubectl may add these labels when it applies a manifest. An object in the
 # cluster can therefore have them although its manifest does not.
 TOOL_LABELS: Final = frozenset(
     {
@@ -89,10 +89,11 @@ def setting_of(obj: Object, key: str) -> str:
 
 
 def is_taken_over_by_flux(entry: Object) -> bool:
-    """Return whether Flux takes over the fields of this managedFields entry when it applies.
+    """Return whether Flux by default takes over the fields of this managedFields entry.
 
     Flux does that with fields that were set with kubectl. It then removes the fields that its
-    manifest does not have.
+    manifest does not have. This function does not check whether the object opts out with
+    `kustomize.toolkit.fluxcd.io/ssa: Merge`.
     """
     return str(entry["manager"]).startswith(_TAKEN_OVER_BY_FLUX)
 
@@ -100,7 +101,8 @@ def is_taken_over_by_flux(entry: Object) -> bool:
 def find_appliers(live: Object) -> list[Applier]:
     """Return the tools that have applied a manifest to the object.
 
-    `kubectl create`, `kubectl patch` and the operator's own field manager do not count.
+    A plain `kubectl create`, `kubectl patch` and the operator's own field manager do not count. If
+    Flux has applied the object, kubectl does not count either.
     """
     entries = [each for each in field_managers(live) if each["manager"] != FIELD_MANAGER]
     if any(each["manager"] == _FLUX_MANAGER for each in entries):
@@ -181,13 +183,16 @@ def application_of(live: Object) -> str:
 
 
 def is_left_alone_by_flux(obj: Object) -> bool:
-    """Return whether an annotation or label makes Flux neither apply nor prune the object."""
+    """Return whether an annotation or label tells Flux not to apply the object."""
     settings = setting_of(obj, f"{FLUX}/reconcile"), setting_of(obj, f"{FLUX}/ssa")
     return settings[0] == "disabled" or settings[1] == "ignore"
 
 
 def is_protected_from_pruning(live: Object) -> bool:
-    """Return whether the object's metadata forbids its tool (Flux, Argo CD or Helm) to prune it."""
+    """Return whether the object's metadata asks its tool (Flux, Argo CD or Helm) not to prune it.
+
+    Flux's `ssa: Ignore` counts too, although Flux may still prune such an object.
+    """
     tool = application_of(live).partition(" ")[0]
     annotations = mapping_in(live["metadata"], "annotations")
     if tool == "Flux":

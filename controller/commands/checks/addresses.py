@@ -1,4 +1,4 @@
-"""Checks whether a new account's e-mail address belongs, or belonged, to another account.
+"""Finds the e-mail addresses of leavers, and builds the messages about an address that is reused.
 
 lldap refuses an address that is in use. It accepts the former address of a leaver, but an
 application that identifies people by address may then take the newcomer for the leaver.

@@ -46,8 +46,9 @@ def invited(directory: Directory, instance: str) -> Iterator[tuple[User | Group,
 def describe_coming_loss(entry: User | Group, state: RecycleState) -> str:
     """Describe what an account or group in the recycle bin is about to lose, and when.
 
-    When the deletion delay ends, an account loses its password and a group loses its members. If
-    the deletion is held, that happens when an admin confirms it.
+    An account loses its password and a group loses its members, normally when the deletion delay
+    ends. For a held deletion, the text names only the confirmation as the time, although the
+    account's spec.expiresAt can end the hold earlier.
     """
     members = len(entry.members) if isinstance(entry, GroupWithMembers) else 0
     when = "when you confirm" if state.held else f"at {format_time(state.lock_out_at)}"

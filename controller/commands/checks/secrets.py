@@ -18,10 +18,11 @@ _SOURCE_PATHS: Final = ("spec.passwordSecretRef.name", "spec.passwordSecretRef.k
 
 
 def secret_value(secret: FileObject, key: str) -> bytes | None:
-    """Return the bytes that the API server would store under `key`, or None if the key is missing.
+    """Return the bytes that the API server would store under `key`.
 
-    A variable or placeholder is returned as it is written. Raises ValueError if the value is not a
-    string or not valid base64. The error does not quote the value.
+    Return None if the key is missing or null. A variable or placeholder is returned as it is
+    written. Raises ValueError if any other value is not a string, or is in `data` and not valid
+    base64. The error does not quote the value.
     """
     is_plain = key in mapping_in(secret.body, "stringData")
     text = mapping_in(secret.body, "stringData" if is_plain else "data").get(key)
@@ -38,9 +39,10 @@ def secret_value(secret: FileObject, key: str) -> bytes | None:
 
 
 def why_filled_in_later(secret: FileObject, key: str) -> str | None:
-    """Return why the Secret's value in the cluster will differ from the value in its manifest.
+    """Return why the Secret's value in the cluster may differ from the value in its manifest.
 
-    That is the case if the value is encrypted or has a Flux variable. Otherwise return None.
+    That is the case if the value looks encrypted, or has a variable that Flux may substitute.
+    Otherwise return None.
     """
     written = (mapping_in(secret.body, "data") | mapping_in(secret.body, "stringData")).get(key)
     if variables_in(written) and is_substituted(secret.body):
@@ -60,9 +62,10 @@ def password_source(user: Resource) -> tuple[str, str] | None:
 
 
 def check_secrets(loaded: Loaded, findings: Findings) -> None:
-    """Check the password of each LldapUser whose Secret is among the loaded manifests.
+    """Check the passwords in the loaded Secrets that the loaded LldapUsers refer to.
 
-    A missing Secret is not reported, because Secrets are usually kept apart from other manifests.
+    Only LldapUsers with passwordPolicy Manage or InitialOnly count. A missing Secret is not
+    reported, because Secrets are usually kept apart from other manifests.
     """
     for user in loaded.objects:
         name, key = password_source(user.resource) or ("", "")

@@ -39,7 +39,10 @@ def find_installer(deployment: Object) -> Installer:
 
 
 def how_to_set(operator: OperatorDeployment | None, **settings: str) -> str:
-    """Return advice on changing `settings`: the lines to write, the file, and how to apply it."""
+    """Return advice on changing `settings`: the lines to write, the file, and how to apply it.
+
+    If no operator was found, the advice names only the values and a page of the manual.
+    """
     pairs = settings.items()
     if operator is None:
         return f"set {' and '.join(map('='.join, pairs))} ({_PAGE} says where)"
@@ -59,7 +62,8 @@ def how_to_replace(operator: OperatorDeployment | None, cluster: str) -> str:
 def locate_settings(operator: OperatorDeployment | None, message: str) -> str:
     """Return advice on where to change the settings that `message` mentions, such as LLDAP_URL.
 
-    Return "" if no operator was found, or the message names no setting or already names the file.
+    Return "" if no operator was found, if the message already names the file, or if it names no
+    setting other than those that are skipped below.
     """
     # Skip the settings for passwords and the hash key, because they come from mounted Secrets. The
     # pattern also skips KUBECONFIG, which is the user's setting and not the operator's.

@@ -44,9 +44,9 @@ class Permission:
 
     @property
     def for_deletions(self) -> bool:
-        """Whether the operator needs this permission to carry out deletions.
+        """Whether this is a permission to delete objects, or to read namespaces or CRDs.
 
-        That includes reading namespaces and CRDs, which the operator does to detect an uninstall.
+        Deletions need those reads, because the operator uses them to detect an uninstall.
         """
         return self.verb == "delete" or self.resource in {"namespaces", "customresourcedefinitions"}
 
@@ -57,7 +57,10 @@ class Permission:
 
 
 def needed(config: Config) -> Iterator[Permission]:
-    """Yield each RBAC permission that an operator with this configuration needs."""
+    """Yield the RBAC permissions that an operator with this configuration needs.
+
+    The optional permissions to write Secrets are left out. See `needed_for_generated_secrets`.
+    """
     for namespace in _watched_namespaces(config):
         yield from _watching(namespace)
     virtual = config.lldap_virtual_group_namespace
@@ -104,10 +107,11 @@ def _watching(namespace: str) -> Iterator[Permission]:
 def needed_for_generated_secrets(
     config: Config, rest: RestClient, operator: OperatorDeployment | None = None
 ) -> Iterator[Permission]:
-    """Yield the permissions to patch and delete Secrets wherever the operator may create them.
+    """Yield the permissions to patch and delete Secrets, if the operator may create Secrets.
 
     Creating Secrets for generated passwords is optional, but an operator that creates them must
-    also maintain them. Raises ApiFailure.
+    also maintain them. Each watched namespace is checked on its own. If the operator watches all
+    namespaces, only the cluster-wide permission is checked. Raises ApiFailure.
     """
     for namespace in _watched_namespaces(config):
         if may_create_secrets(rest, namespace, operator):
