@@ -44,7 +44,7 @@ class UserSpec:
     """The validated spec of an LldapUser.
 
     For the display name, first name and last name, None means that the spec omits the field. An
-    empty string means that the operator should clear the value in lldap.
+    empty string asks for no value in lldap. `profile_policy` says whether that is enforced.
 
     The operator reads `groups`, `disabled`, `expires_at` and `deletion_policy` from the raw object
     instead of this class, because it must be able to revoke access even if the spec is invalid.

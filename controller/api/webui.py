@@ -1,14 +1,16 @@
 """Provides the instructions for lldap's web UI that the operator includes in its messages.
 
-The phrases name pages and buttons by their labels in lldap 0.6.3. Each begins in lower case, so
-that it can continue a sentence. The phrases are short because the message of a condition has a
-maximum length.
+The phrases describe the pages and buttons of lldap 0.6.3. Each begins in lower case, so that it can
+continue a sentence. The phrases are short because the message of a condition has a maximum length.
 """
 
 from typing import Final, Literal
 
 Page = Literal["Users", "Groups", "Users or Groups"]
-"""The item in the navigation bar of lldap's web UI under which an account or group is listed."""
+"""The item in the navigation bar of lldap's web UI under which an account or group is listed.
+
+"Users or Groups" is for a message that applies to both accounts and groups.
+"""
 
 FORGOT_PASSWORD: Final = 'click "Forgot your password?" on lldap\'s login page'  # noqa: S105
 
@@ -50,7 +52,7 @@ def clear_field(page: Page, name: str, attribute: str) -> str:
     """Return instructions for clearing an attribute of one account or group in lldap's web UI.
 
     The text must not say "remove the attribute". That would lead users to the Delete button on the
-    schema page, which deletes the attribute's values from every account.
+    schema page, which deletes the attribute's values from every account or group.
     """
     return (
         f"{open_entry(page, name)}, empty the field {attribute.capitalize()}, "

@@ -4,7 +4,7 @@ Both programs have the same commands. `run` starts the operator. The other comma
 administrators, and most of them need the cluster, lldap or both. Two terms are used throughout:
 
 - The table of commands (`table.COMMANDS`) has the help texts and flags of each command, and the
-  name of the module that implements it.
+  name of the module that implements it. Only `help`, `version` and `completion` are not in it.
 - A `Servers` object holds a command's settings, and opens its connections to the API server and
   to lldap when they are first used.
 

@@ -28,7 +28,8 @@ _FOLDER = re.compile(r"(`kubectl lldap [^`]* --output )accounts(?=[ `])")
 def with_context(text: str, flags: Mapping[str, Any]) -> str:
     """Add the user's --kubeconfig and --context to the kubectl commands in `text`.
 
-    If the user gave a folder with --output, it replaces the example folder in `--output accounts`.
+    Commands that `_COMMAND` does not match, such as `kubectl config`, get neither option. If the
+    user gave a folder with --output, it replaces the example folder in `--output accounts`.
     """
     if isinstance(folder := flags.get("output"), Path):
         text = _FOLDER.sub(lambda found: found[1] + printable(shlex.quote(str(folder))), text)

@@ -85,7 +85,8 @@ def build_report(
 def find_undeclared(view: CacheView) -> list[Undeclared]:
     """Return the accounts and groups that no Kubernetes object in this cluster manages.
 
-    Privileged accounts and groups come first. lldap's built-in groups are left out.
+    Privileged accounts and groups come first. lldap's built-in groups are left out. So are entries
+    whose owner attribute names another instance or an unwatched namespace of this cluster.
     """
     mirror, found = view.mirror, []
     entries: list[Entry] = [*mirror.users(), *mirror.groups()]
@@ -118,8 +119,8 @@ def find_undeclared(view: CacheView) -> list[Undeclared]:
 
 def _rows_of(view: CacheView, user: User) -> list[tuple[int | None, Row]]:
     mirror = view.mirror
-    # By default, `plan_access` skips a group that an LldapMembership asks for but that the account
-    # has not joined yet. If there is such a group, plan again with that group included.
+    # By default, `plan_access` can miss a group that an LldapMembership asks for but that the
+    # account has not joined yet. If it has missed one, plan again with that group included.
     plan = plan_access(view, user)
     memberships = view.cache.memberships_of_user(user.id)
     named = [g for g in (mirror.group_by_name(group_name_of(m)) for m in memberships) if g]
@@ -152,8 +153,9 @@ def _refused_rows(
 ) -> Iterator[tuple[int | None, Row]]:
     """Yield a "not added yet" row for each requested group that has no row so far.
 
-    A group is requested by spec.groups or by an LldapMembership. It may have no row because it does
-    not exist, for example. `shown` holds the ids of the groups that already have a row.
+    A group is requested by spec.groups or by an explicit LldapMembership, unless the object is
+    paused, in dry-run, expired or being deleted. The group may have no row because it does not
+    exist, for example. `shown` holds the ids of the groups that already have a row.
     """
     user, asking = plan.account.user, defaultdict(list)
     owner = plan.account.active_owner

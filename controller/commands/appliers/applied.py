@@ -30,13 +30,13 @@ def applies_disabled(user: Resource) -> bool:
 def _has_applied_disabled(applier: Applier, user: Resource) -> bool:
     if applier.method is Method.CLIENT_SIDE:
         return "disabled" in mapping_in(last_applied(user.raw), "spec")
-    # With Helm 3, managedFields can miss an applied spec.disabled. `kubectl lldap disable` first
-    # sets the field in the cluster, and then adds it to the manifest. When Helm 3 applies that
-    # manifest, the value does not change, so Helm does not become a manager of the field.
+    # With Helm 3, managedFields can miss an applied spec.disabled. `kubectl lldap disable --output`
+    # first sets the field in the cluster, and then adds it to the manifest. When Helm 3 applies
+    # that manifest, the value does not change, so Helm does not become a manager of the field.
     #
     # The command also adds the annotation `kubernetes.io/change-cause: disabled at <time>`, but
-    # only to the manifest. If the LldapUser in the cluster has this annotation, Helm must have
-    # applied the edited manifest.
+    # only to the manifest. If the LldapUser in the cluster has this annotation, assume that Helm
+    # has applied the edited manifest.
     if applier.method is Method.HELM_3 and cause_of(user.raw).startswith("disabled at "):
         return "disabled" in user.spec
     return "f:disabled" in mapping_in(fields_of(applier.entry or {}), "f:spec")
