@@ -38,10 +38,10 @@ _ONE_PRUNE = datetime.timedelta(days=1)
 
 
 def check_recycle_bin(site: Inventory, findings: Findings) -> None:
-    """Report each account and group in the recycle bin, and when it will be deleted from lldap.
+    """Report the accounts and groups in the recycle bin, and what will happen to them.
 
-    An entry that the operator has not locked out yet is labelled ACTION, because applying its
-    object again in time still avoids the loss of its password or members.
+    An entry of this operator whose lock-out has not begun is labelled ACTION, because applying its
+    object again in time may still save its password or members.
     """
     settings = site.settings
     found = sorted(recycled_entries(site.entries, settings), key=lambda each: each[1].delete_at)
@@ -72,7 +72,7 @@ def check_recycle_bin(site: Inventory, findings: Findings) -> None:
         if not has_lost_access(entry, state):
             message = describe_coming_loss(entry, state)
         elif isinstance(entry, User) and not is_locked_out(entry):
-            # The operator has begun the lock-out, but the account can still log in.
+            # The operator has begun the lock-out, but the account may still be able to log in.
             # `check_lock_outs` reports that separately, with a remedy.
             message = "not locked out"
         (findings.note if state.is_locked_out else findings.attention)(
@@ -93,10 +93,10 @@ def check_recycle_bin(site: Inventory, findings: Findings) -> None:
 def _describe_wait(
     site: Inventory, entry: Entry, state: RecycleState, held: list[tuple[Entry, RecycleState]]
 ) -> str:
-    """Return a clause that says what postpones the entry's final deletion, or "" if nothing does.
+    """Return a clause on what postpones the entry's final deletion, or "" if no cause is found.
 
-    The cause is an object that waits to restore the entry, or a related deletion that the guard
-    against mass deletion is holding.
+    This function looks for two causes: an object that waits for the entry, and a related deletion
+    that the guard against mass deletion is holding.
     """
     for each in site.competitors(kind_of(entry), lldap_name_in_bin(entry, state)):
         # An LldapGroup waits for the group in the recycle bin only if it is allowed to restore that
@@ -109,10 +109,10 @@ def _describe_wait(
 
 
 def has_lost_access(entry: Entry, state: RecycleState) -> bool:
-    """Return whether an account or group in the recycle bin has been locked out.
+    """Return whether the lock-out of an account or group in the recycle bin has at least begun.
 
-    The operator does that when the deletion delay ends. An account may also have been disabled
-    before its LldapUser was deleted.
+    The operator normally begins it when the deletion delay ends. An account may also have been
+    disabled before its LldapUser was deleted.
     """
     return state.is_locked_out or (isinstance(entry, User) and is_locked_out(entry))
 

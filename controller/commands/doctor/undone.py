@@ -32,7 +32,7 @@ from lldap.names import group_key
 
 # Some undone changes suggest that lldap's database was restored from a backup, such as a disabled
 # account that was enabled again. Other changes that the operator undid within this time of such a
-# change are attributed to the same restore.
+# change are normally attributed to the same restore.
 _ONE_RESTORE = datetime.timedelta(minutes=2)
 # Two operators that overwrite each other's owner attribute back off for up to one resync period.
 # Their conflict therefore counts as over only after this much time without an overwrite.
@@ -151,8 +151,9 @@ def _report_restore(site: Inventory, repairs: list[_Undone], findings: Findings)
 def _has_lost_reset(user: User, owner: Resource) -> bool:
     """Return whether a restore of lldap's database brought back the password from before a reset.
 
-    The result is False if the account's password was set after the reset was requested, because
-    the old password then no longer works.
+    The result is False if lldap shows that the password was set after the time in the annotation
+    reset-password-at, because the old password then no longer works. That time is known only if the
+    annotation has the format that the `reset-password` command writes.
     """
     record = read_record(user)
     if record is None or record.result is not ResetResult.UNDONE:

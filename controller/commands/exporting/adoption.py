@@ -83,8 +83,9 @@ def _with_valid_addresses(content: Content, report: Report) -> Content:
     users = []
     for user in content.directory.users:
         if not _is_valid_address(email := user.email):
-            # Prefer the account's recorded former address. An LldapUser needs that address to adopt
-            # an account that an earlier LldapUser left behind with deletionPolicy: Retain.
+            # Prefer the account's recorded former address. Without an invitation, an LldapUser
+            # needs that address to adopt an account that an earlier LldapUser left behind with
+            # deletionPolicy: Retain.
             visible = "".join(filter(_is_valid_address, email))
             usable = (
                 each

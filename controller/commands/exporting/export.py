@@ -53,7 +53,7 @@ class Selection:
     such a partial export has only the attributes for which a selected entry has a value.
 
     `access_only` leaves out people's profiles. It also leaves out accounts whose LldapUser was
-    deleted, unless `users` or `names` selects them.
+    deleted and that have no file in the output folder, unless `users` or `names` selects them.
     """
 
     users: Sequence[str] = ()
@@ -85,8 +85,8 @@ def read_content(
     empty password Secrets to fill in. `undeclared` leaves out the entries that already have an
     object, except built-in groups.
 
-    Raise NotAdmin if `own_user` lacks the privileges to read all of lldap. Errors from `client` are
-    not caught.
+    Raise an LldapError if `own_user` is not in lldap_admin, or if a request to lldap fails. An
+    entry that is deleted before its extra request is only skipped, with a note.
     """
     directory, own = whole_directory(client, own_user), user_key(own_user)
     # Read lldap before listing the Kubernetes objects. In the opposite order, an owner that was

@@ -1,4 +1,4 @@
-"""Adjusts an export to the existing objects, so that applying it does not revoke any access."""
+"""Adjusts an export to the existing objects, so that applying it revokes no access by accident."""
 
 from collections import defaultdict
 from collections.abc import Iterator

@@ -1,8 +1,9 @@
 """Reconstructs spec.includeGroups from the records of grants, because lldap cannot nest groups.
 
 If `media` includes `family`, the operator adds each member of `family` to `media`, and records that
-grant in the member's attribute kubernetes-grants. The grant remains after the LldapGroup is deleted
-with Retain. A new LldapGroup without includeGroups would remove those members from `media`.
+grant in the member's attribute kubernetes-grants. If the member has no other grant for `media`, the
+grant remains after the LldapGroup is deleted with Retain. A new LldapGroup without includeGroups
+would remove such members from `media`.
 """
 
 from collections import defaultdict
@@ -65,7 +66,7 @@ class Inclusions:
     def _note_changed_members(self, group: GroupWithMembers, report: Report) -> None:
         """Report the members that applying the group's includeGroups would add or remove.
 
-        These people joined or left an included group while `group` had no LldapGroup.
+        For example, a person joined or left an included group while `group` had no LldapGroup.
         """
         names = self._included_names[group.uuid]
         included = [each for each in self._groups.values() if each.display_name in names]

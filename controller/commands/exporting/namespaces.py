@@ -1,9 +1,9 @@
 """Predicts whether the operator will let a new object in a given namespace adopt an lldap entry.
 
-By default, an object outside the namespace of the built-in groups needs an invitation to adopt an
+An object outside the namespace of the built-in groups normally needs an invitation to adopt an
 admin, or a group that has members. This matters because a kustomization may put new files into
 another namespace, such as that of lldap itself. The checks that the operator itself makes are in
-controller/access/privileges.py.
+controller/ownership/adoption.py and controller/access/privileges.py.
 """
 
 from collections.abc import Sequence
@@ -25,7 +25,10 @@ from lldap.names import BUILT_IN_GROUPS
 def check_adoption(
     made: Sequence[Manifest], content: Content, report: Report, *, folders_namespace: str | None
 ) -> None:
-    """Report the manifests that the operator would refuse with the reason NotAdopted.
+    """Report the manifests whose namespace may not adopt their privileged account or group.
+
+    The operator would refuse them with the reason NotAdopted. Nothing is checked if the cluster was
+    not read.
 
     `folders_namespace` is the default namespace that was derived from the output folder. It is None
     if the command line named a namespace, or if no namespace could be derived. If the derived
@@ -61,12 +64,15 @@ def check_adoption(
 
 
 def can_lock_out(user: User, namespace: str, content: Content) -> bool:
-    """Return whether a new LldapUser in `namespace` may disable the account, given its groups."""
+    """Return whether a new LldapUser in `namespace` may disable the account, given its groups.
+
+    The result is True if the cluster was not read.
+    """
     settings = content.live_objects.settings
     if settings is None or settings.may_write_privileged(namespace):
         return True
-    # If the account is in a built-in group that does not allow the namespace, the LldapUser cannot
-    # adopt the account even with an invitation. It reports ProtectedAccount instead.
+    # If the account is in a built-in group that does not allow the namespace, the LldapUser
+    # normally cannot adopt the account even with an invitation, and reports ProtectedAccount.
     is_protected = any(
         name_of(each) in BUILT_IN_GROUPS and not _allows(each, namespace, content)
         for each in _groups_of(user, content)

@@ -84,8 +84,9 @@ def find_restored(
 def _user_spec(user: User, state: RecycleState, name: str, whole: Directory) -> dict[str, Any]:
     spec: dict[str, Any] = {"email": min(state.emails or [user.email])}
     grants, record = parse_record(stored_values(user)), read_record(user)
-    # Declare only the groups that the former spec.groups granted. The operator restores the
-    # memberships that were added directly in lldap without a declaration.
+    # Declare only the groups that the former spec.groups granted. Memberships that were added
+    # directly in lldap need no declaration, because a restore normally keeps them or adds them
+    # back. `plan_return` decides on the exceptions, such as built-in groups.
     if groups := {
         group.display_name
         for group in whole.groups
