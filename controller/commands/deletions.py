@@ -1,7 +1,8 @@
 """The `deletions` command, which lists held deletions and confirms all or some of them.
 
-When many objects are deleted at once, the guard against mass deletion holds the deletions. The
-accounts keep their passwords, and the groups their members, until an administrator confirms.
+If the guard against mass deletion is on, it holds the deletions when many objects are deleted at
+once. The accounts keep their passwords, and the groups their members, until an administrator
+confirms. An account's hold also ends at its spec.expiresAt.
 """
 
 import argparse
@@ -190,8 +191,8 @@ def _confirm(servers: Servers, held: Sequence[Held]) -> None:
 def _request_full_refresh(servers: Servers) -> None:
     """Make the operator read all of lldap now, by annotating the LldapGroup of lldap_admin.
 
-    The operator's polls read the attributes of accounts with photos less often than other data, so
-    the operator could otherwise notice a confirmation late.
+    The operator's polls may read the attributes of accounts with photos less often than other data,
+    so the operator could otherwise notice a confirmation late.
     """
     path = Kube(servers.rest).path(LLDAP_GROUP.kind, *admin_group_key(servers.settings).split("/"))
     body = {"metadata": {"annotations": {RECONCILE_AT_ANNOTATION: servers.clock.now().isoformat()}}}

@@ -82,8 +82,9 @@ class ClusterState:
     def describe_namesakes(self, new: Resource, former: set[str]) -> Iterator[str]:
         """Yield a message for each object or lldap entry that conflicts with the new object.
 
-        A conflict is the same name or the same e-mail address. The addresses of the usernames in
-        `former` may be reused, because those people are disabled or deleted.
+        An object or entry conflicts if it has the same name. An account in lldap also conflicts if
+        it has the same e-mail address. The addresses of the usernames in `former` may be reused,
+        because those people are disabled or deleted.
         """
         name, address = lldap_name_of(new), new.spec.get("email", "").lower()
         for each in (each for each in self.objects if each.kind == new.kind):
@@ -105,7 +106,10 @@ class ClusterState:
                 yield describe_used_address(new, f"lldap's {entry_label(entry)}")
 
     def built_in(self, name: str) -> Resource | None:
-        """Return the LldapGroup of a built-in group, given its metadata.name, or None."""
+        """Return the LldapGroup of a built-in group, given its metadata.name, or None.
+
+        The object is found only if its Ready condition has the reason BuiltIn.
+        """
         served = (e for e in self.objects if ready_of(e.recorded).get("reason") == Reason.BUILT_IN)
         return next((each for each in served if each.name == name), None)
 

@@ -78,7 +78,11 @@ def _group(arguments: argparse.Namespace) -> dict[str, Any]:
 
 
 def _split_groups(flags: list[str], known: Collection[str]) -> Iterator[str]:
-    """Split the values of `--group` at commas, unless a whole value names a known group."""
+    """Split the values of `--group` at commas, unless a whole value names a known group.
+
+    A value is read as CSV, so a name in double quotes may contain a comma. A value with an
+    unprintable character is not split.
+    """
     for text in flags:
         if group_key(text) in known or "," not in text or not text.isprintable():
             yield text

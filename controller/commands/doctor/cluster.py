@@ -42,7 +42,7 @@ class ClusterChecks:
     def run(self) -> None:
         """Check the connection to the API server, and then run the other checks of the cluster.
 
-        If a request of a later check fails, that check is reported as unknown and the rest go on.
+        If a later check raises ApiFailure, that check is reported as unknown and the rest go on.
         """
         review = {"apiVersion": "authentication.k8s.io/v1", "kind": "SelfSubjectReview"}
         try:
@@ -148,7 +148,7 @@ def differences(shipped: object, live: object, at: str = "") -> Iterator[str]:
     if isinstance(shipped, dict) and isinstance(live, dict):
         for name, value in shipped.items():
             if name == "selectableFields" and name not in live:
-                # The API server of Kubernetes 1.30 drops selectableFields from a CRD.
+                # By default, the API server of Kubernetes 1.30 drops selectableFields from a CRD.
                 continue
             yield from differences(value, live.get(name), f"{at}.{name}" if at else name)
     elif isinstance(shipped, list) and isinstance(live, list) and len(shipped) == len(live):

@@ -32,9 +32,9 @@ def check_cluster_id(site: Inventory, findings: Findings, *, is_pinned: bool) ->
         return False
     by_cluster, contested = _sort_by_cluster(site)
     others = by_cluster.keys() - {settings.cluster, *settings.dead_clusters}
-    # Suspect a rebuild if an object here has the namespace and name of an entry's owner in another
-    # cluster, or if all owned entries belong to other clusters. Otherwise, assume that several
-    # clusters share lldap on purpose.
+    # Suspect a rebuild if the id of another cluster is contested (see `_sort_by_cluster`), or if no
+    # entry counts for this cluster or a cluster in LLDAP_DEAD_CLUSTERS. Otherwise, assume that
+    # several clusters share lldap on purpose.
     suspects = others & contested or (others if others == by_cluster.keys() else set())
     former = max(sorted(suspects), key=lambda each: len(by_cluster[each]), default=None)
     pin = how_to_set(site.operator, LLDAP_CLUSTER_ID=settings.cluster)
@@ -71,7 +71,8 @@ def _sort_by_cluster(site: Inventory) -> tuple[dict[str, list[Entry]], set[str]]
 
     For example, the account bob belongs to the LldapUser `people/bob` of cluster A. The id A is
     contested if this cluster also has an LldapUser `people/bob` with the username bob. Accounts and
-    groups of other instances are left out.
+    groups of other instances are left out. An entry without an owner counts for the cluster of its
+    former owner, if one is recorded.
     """
     by_cluster, contested = defaultdict(list), set()
     for entry in site.entries:
@@ -89,8 +90,7 @@ def _declare_dead(site: Inventory, cluster: str) -> dict[str, str]:
 def _describe(entries: list[Entry]) -> str:
     """Format the accounts and groups as a list for a message.
 
-    Entries that still give access although their object was deleted come first, because a long
-    list is cut off.
+    Entries in the recycle bin that still give access come first, because a long list is cut off.
     """
     held, others = [], []
     for entry in entries:

@@ -1,8 +1,9 @@
-"""Checks the operator's Deployment when `doctor` runs outside the operator's Pod.
+"""Checks the operator's Deployment, if `doctor` has taken its settings from that Deployment.
 
-From outside, `doctor` may reach lldap through a port-forward, which bypasses network policies and
-DNS. So the operator may be unable to reach lldap even though `doctor` can. To find that out, this
-module reads the conditions that the operator has written on its objects.
+`doctor` then normally runs outside the operator's Pod. It may reach lldap through a port-forward,
+which bypasses network policies and DNS. So the operator may be unable to reach lldap even though
+`doctor` can. To find that out, this module reads the conditions that the operator has written on
+its objects.
 """
 
 import re

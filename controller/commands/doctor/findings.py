@@ -26,11 +26,11 @@ class Findings:
     """Collects the findings (results of checks) that `doctor` prints.
 
     In each method, `subject` names what was checked, `found` is the result, and `fix` is the
-    remedy. Except for passed checks, findings with the same label and remedy are merged if they
-    have the same subject or the same result.
+    remedy. Except for passed checks, findings with the same label and remedy are normally merged if
+    they have the same subject or the same result.
 
     `explains` is a regular expression for the "Reason: message" of an object's failing condition.
-    `add_to_cause` lists each matching object under the finding.
+    `add_to_cause` lists an object under the first finding whose expression matches.
     """
 
     def __init__(self, operator: OperatorDeployment | None = None) -> None:
@@ -42,7 +42,7 @@ class Findings:
         self._all.append(_Finding("ok", [subject], [found], "", ""))
 
     def note(self, subject: str, found: str, fix: str = "") -> None:
-        """Report something that works, but that an administrator should know."""
+        """Report something that an administrator should know. This never changes the exit code."""
         self._add("note", subject, found, fix)
 
     def attention(self, subject: str, found: str, fix: str = "", *, explains: str = "") -> None:

@@ -15,7 +15,7 @@ from controller.ownership.ownerstate import OwnerState, owner_state
 from lldap import Directory
 
 SHOWN_FOR = datetime.timedelta(days=7)
-"""How long `doctor` keeps reporting a past event, such as a change that the operator undid."""
+"""How long `doctor` reports an item of status.undoneChanges, or status.passwordReplacedAt."""
 
 
 @dataclass(frozen=True)

@@ -1,7 +1,8 @@
 """Finds the accounts that should be locked out but still have access.
 
-These checks compare each spec with lldap, and do not trust the status. An operator that hangs, or
-whose clock is wrong, leaves an object Ready although its account should be locked out by now.
+`check_lock_outs` looks at the accounts in lldap, because Ready=True does not prove a lock-out. An
+operator that hangs, or whose clock is wrong, leaves an object Ready although its account should be
+locked out by now.
 """
 
 import datetime
@@ -32,8 +33,8 @@ _FIND_CAUSE = (
 def check_lock_outs(site: Inventory, findings: Findings) -> None:
     """Report each account that should be locked out, but can still log in or is in a group.
 
-    This covers disabled and expired accounts, and accounts in the recycle bin whose deletion delay
-    has ended.
+    This covers disabled and expired accounts, and accounts in this operator's recycle bin whose
+    lock-out is due or has begun.
     """
     members = {member for group in site.directory.groups for member in group.members}
     names: dict[tuple[str, str], list[str]] = {}
@@ -60,8 +61,8 @@ def _object_of(site: Inventory, user: User) -> Resource | None:
     """Return the LldapUser that owns the account, or else a Ready LldapUser with its username.
 
     The fallback covers an account that was deleted and created again in lldap without the operator
-    noticing. The fallback skips an LldapUser that is not Ready, for example because of a Conflict,
-    since `check_conditions` reports that object.
+    noticing. The fallback skips an LldapUser whose Ready or GroupsReady condition shows a problem,
+    such as a Conflict, since `check_conditions` reports that object.
     """
     ready = (each for each in site.competitors(LLDAP_USER, user.id) if not trouble_of(each))
     return site.owner(user) or next(ready, None)

@@ -27,7 +27,8 @@ from lldap import Directory, User
 from lldap.names import LLDAP_ADMIN
 
 # A generated password that is set within this time after an account's creation counts as the
-# account's original password. If it is set later, it is assumed to have replaced another password.
+# account's original password, unless the account was adopted. If it is set later, it is assumed to
+# have replaced another password.
 _WITH_THE_ACCOUNT = datetime.timedelta(minutes=1)
 
 
@@ -55,8 +56,9 @@ def check_logins(site: Inventory, findings: Findings) -> None:
 
 def _check_unapplied_lock_outs(site: Inventory, findings: Findings) -> None:
     unapplied = (each for each in site.users if is_unapplied_lock_out(each, site.now))
-    # Skip an LldapUser that was never applied from a file, because no file can contradict its
-    # spec.disabled. Still report it if its lock-out is inherited from an earlier LldapUser.
+    # Skip an LldapUser that no tool has applied, such as one from `kubectl create`, because no
+    # applied file contradicts its spec.disabled. Still report it if its lock-out is inherited from
+    # an earlier LldapUser.
     users = [each for each in unapplied if find_appliers(each.raw) or inherited_lock_out(each)]
     for each in users:
         by = "an earlier object" if inherited_lock_out(each) else "a command"
@@ -73,8 +75,8 @@ def _check_guarded_members(site: Inventory, findings: Findings) -> None:
     """Report the members of a built-in group whose LldapGroup has lost spec.allowedNamespaces.
 
     When that LldapGroup is deleted, for example by a GitOps prune, the operator creates it again
-    without the field. Members from other namespaces then stay in the group only because the guard
-    against mass deletion is on.
+    without the field. If the guard against mass deletion is on, it keeps the members from other
+    namespaces in the group. If that guard is off, this check reports nothing.
     """
     groups = {name_of(each): each for each in site.directory.groups}
     built_in = virtual_groups(site.settings) if site.settings.mass_deletion_threshold else {}

@@ -28,8 +28,11 @@ _WITHOUT_OBJECT = {OwnerState.FREE, OwnerState.ABANDONED, OwnerState.UNREADABLE}
 def check_owners(site: Inventory, findings: Findings, *, reported: list[User]) -> None:
     """Report the accounts and groups that have lost their object, and unmanaged privileged users.
 
-    Each account or group appears in at most one finding. The accounts in `reported` are skipped,
-    because another check has already reported them.
+    An entry that stayed in lldap because of deletionPolicy: Retain counts as having lost its object
+    only if it is an account that can still log in.
+
+    Each account or group appears in at most one of these findings. The accounts in `reported` are
+    skipped, because another check has already reported them.
     """
     built_in = [each for each in site.directory.groups if gives_privileges(each)]
     left, dead, privileged, instance = {}, [], {}, site.settings.instance
@@ -82,8 +85,9 @@ def _has_lost_owner_in_bin(entry: Entry) -> bool:
     """Return whether the account or group still has the recycle bin's attribute, but no owner.
 
     This happens, for example, when an admin deletes the owner attribute from lldap's schema. The
-    operator then no longer counts the entry as being in the recycle bin. It cannot repair that,
-    because an entry looks the same after the `release` command, and must then never be deleted.
+    running operator repairs that only for an account that still has its password. Any other entry
+    leaves the recycle bin, because an entry looks the same after the `release` command, and must
+    then never be deleted.
     """
     return (
         RECYCLE_BIN_ATTRIBUTE in entry.attributes
