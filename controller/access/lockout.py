@@ -16,7 +16,10 @@ from lldap import User
 
 
 def is_locked_out(user: User) -> bool:
-    """Return whether the account can be entered neither by password nor by "Forgot password"."""
+    """Return whether lldap shows the account with a disabled address and a revoked password.
+
+    Such an account can normally be entered neither by password nor by "Forgot password".
+    """
     return has_disabled_address(user) and is_password_revoked(user)
 
 
@@ -30,9 +33,9 @@ def seems_locked_out(user: User) -> bool:
 
 
 def accounts_to_lock_out(view: CacheView) -> Iterator[User]:
-    """Yield the accounts that are disabled, expired, or past their delay in the recycle bin.
+    """Yield the accounts of disabled or expired LldapUsers, and those past their deletion delay.
 
-    LldapUsers that are paused or in dry-run are skipped.
+    The latter are in the recycle bin. LldapUsers that are paused or in dry-run are skipped.
     """
     names = set(map(lldap_name_of, _disabled_objects(view)))
     for user in filter(None, map(view.mirror.user, names)):
@@ -45,8 +48,8 @@ def count_pending_lock_outs(view: CacheView) -> int:
     """Count the accounts that must be locked out but can still log in or are still in a group.
 
     An LldapUser is skipped if it is in dry-run, or if its Ready condition already reports Disabled
-    or Expired. Paused LldapUsers are counted too. If lldap has not been read yet, as in an outage,
-    the count relies on the LldapUsers alone.
+    or Expired. An LldapUser counts even if it is paused, or does not own the account that it names.
+    If lldap has not been read yet, as in an outage, the count relies on the LldapUsers alone.
     """
     mirror = view.mirror
 

@@ -11,7 +11,7 @@ class Nesting:
     """The normalised names of the groups that one group includes, directly or through others."""
 
     groups: tuple[str, ...]
-    """The included groups within MAX_INCLUDE_DEPTH levels, whose members join the top group."""
+    """The included groups within MAX_INCLUDE_DEPTH levels, whose members can join the top group."""
     too_deep: tuple[str, ...]
     """The included groups more than MAX_INCLUDE_DEPTH levels down, whose members are not added."""
     cycle: tuple[str, ...]

@@ -30,11 +30,11 @@ class AccessPlan:
     leave: list[Decision]
     """The decisions for the groups that the account has to leave.
 
-    This includes groups that the account has already left but that are still in its record of
+    This can include groups that the account has already left but that are still in its record of
     grants, because its sessions may still have to be ended.
     """
     join: list[Decision]
-    """The decisions for the groups to join, with memberships through includeGroups last."""
+    """The decisions for the groups to join. Joins that only includeGroups asks for come last."""
     record: GrantRecord
     """The record of grants that must be written to lldap before the account joins any group."""
 
@@ -45,13 +45,16 @@ class AccessPlan:
 
     @property
     def joined_groups(self) -> set[str]:
-        """The normalised names of the groups that the account is in and that an object asks for."""
+        """The normalised names of the account's groups whose decision has a declared grant."""
         groups = (each.group for each in self.decisions if each.is_declared)
         return {name_of(group) for group in groups if group.id in self.account.group_ids}
 
     @property
     def missing(self) -> dict[str, Cause]:
-        """The names in spec.groups that the account has not joined, each with the cause.
+        """The names in spec.groups that are not in `joined_groups`, each with the cause.
+
+        The account may already be in such a group, for example if it was added in lldap's web UI
+        and the generated LldapMembership is not admitted yet.
 
         The cause can be NONE, for example if the name refers to no group that the account may join.
         """
@@ -71,7 +74,10 @@ class AccessPlan:
         }
 
     def holding_back(self, decision: Decision) -> Cause:
-        """Return the cause that keeps the account out of the decision's group, or `Cause.NONE`."""
+        """Return the cause that holds back a join of the decision's group, or `Cause.NONE`.
+
+        The cause of a LEAVE verdict, such as NOT_ALLOWED, is not returned.
+        """
         if name_of(decision.group) not in self.facts.groups[decision.group.id].names:
             return Cause.FORMER_NAME
         is_asked = any(each.state is GrantState.ACTIVE for each in decision.evaluations)
@@ -82,7 +88,7 @@ class AccessPlan:
         """Return whether the account would stay in the group if it were free to join other groups.
 
         For example, the group includes another group that the account will join as soon as its
-        password has been replaced.
+        password has been replaced. The result is False if `joining_blocked` is not set.
         """
         if self.facts.joining_blocked is None or decision.group.id not in self.account.group_ids:
             return False
@@ -166,7 +172,7 @@ def open_sessions(view: CacheView, account: Account) -> list[Decision]:
 def lost_groups(view: CacheView, user: User) -> list[str]:
     """Return the groups that the account would not get back after being disabled and enabled.
 
-    No manifest asks for these memberships. Typically they were added in lldap's web UI.
+    Typically these memberships were added in lldap's web UI, and no manifest asks for them.
     """
     account = view.account(user)
     groups = view.groups(account.group_ids)

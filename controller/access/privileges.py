@@ -57,8 +57,9 @@ def protecting_groups(view: CacheView, namespace: str, entry: Entry) -> list[str
     """Return the built-in groups that keep objects in `namespace` from changing the account.
 
     Without this protection, a tenant could, for example, set the password of an account that was
-    made an admin in lldap's web UI. A group is not returned if it allows the namespace, or if it
-    did so when the namespace added the account. With LLDAP_ADOPTION=Always, the list is empty.
+    made an admin in lldap's web UI. A group is not returned if its LldapGroup allows the namespace
+    and is neither paused nor in dry-run, or if `_was_shared` finds a grant from a time when the
+    group allowed the namespace. With LLDAP_ADOPTION=Always, the list is empty.
     """
     if isinstance(entry, Group) or view.settings.may_write_privileged(namespace):
         return []
@@ -130,7 +131,8 @@ def _was_granted(account: Account, group: Group, namespace: str) -> bool:
 def _was_shared(view: CacheView, user: User, group: Group, namespace: str) -> bool:
     """Return whether this operator recorded a grant from `namespace` for the built-in group.
 
-    Only a grant that was recorded while the group's LldapGroup was in another namespace counts.
+    Only a grant that was recorded while the group's LldapGroup was in another namespace counts. A
+    grant without an author is taken to be this operator's.
     """
     return any(
         each.shared and each.namespace == namespace and view.is_own(each.author or view.author)
@@ -147,7 +149,7 @@ def _is_foreign(view: CacheView, namespace: str, account: Account, group: Group)
             owner_attr.cluster == settings.cluster or owner_attr.cluster in settings.dead_clusters
         )
         return not here or owner_attr.namespace != namespace
-    # No LldapGroup owns the group. It counts as another namespace's group only if an
+    # The owner attribute names no LldapGroup. The group counts as another namespace's only if an
     # LldapMembership that added the account to the group still exists.
     asked = {(each.namespace, each.by) for each in _direct_grants(account, group)}
     memberships = view.cache.memberships_of_user(account.user.id)

@@ -32,7 +32,7 @@ def _own_names(view: CacheView, account: Account) -> Iterator[str]:
     yield from (group_key(each.name) for each in account.record.all_grants())
     for each in view.cache.memberships_of_user(account.user.id):
         yield group_key(group_name_of(each))
-    # Always add the group being reconciled, because the informer cache may have an older spec.
+    # Add the reconciled group if the view has it, as the informer cache may have an older spec.
     if isinstance(view.subject_entry, Group):
         yield name_of(view.subject_entry)
 

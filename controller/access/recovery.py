@@ -21,10 +21,10 @@ from lldap import Mirror, User
 class GrantRecords:
     """Reads the record of grants of each account, and keeps two backup copies. It is thread-safe.
 
-    One copy is in memory, and a signed copy is in the status of the LldapUser. lldap lets people
-    remove the attribute from their own account, and a copy is then used in its place. The copies
-    also reveal that lldap's database was restored, because the attribute then has a lower revision
-    than a copy.
+    One copy is in memory. If the operator has a signing key, a signed copy is in the status of the
+    LldapUser. lldap lets people remove the attribute from their own account, and a copy is then
+    used in its place. If the attribute has a lower revision than a copy, that reveals that lldap's
+    database was restored.
     """
 
     def __init__(self, signer: Signer, instance: str) -> None:
@@ -63,8 +63,8 @@ class GrantRecords:
     def follow(self, mirror: Mirror, user_id: str) -> None:
         """Update the in-memory copy if the record of grants was changed in lldap by others.
 
-        Another operator or a restored database can change the record. A record with a lower
-        revision than the copy is ignored.
+        Another operator or a restored database can change the record. A missing attribute is
+        ignored, and so is a record with a lower revision than the copy.
         """
         if self._has_newer_record(mirror.user(user_id)):
             # Read the lldap cache again under the lock. If the cache does not show a concurrent
@@ -107,8 +107,9 @@ class GrantRecords:
     def copy_to_status(self, user: User, owner: Resource) -> None:
         """Write a signed copy of the account's record of grants to the LldapUser's status.
 
-        The copy omits LldapMemberships that are in the same namespace as their group, because their
-        own status has the same information.
+        The copy omits the LldapMembership grants that did not cross namespaces, because they can
+        normally be inferred from the status of the LldapMemberships. Without a signing key, the
+        status gets no copy.
         """
         record = self.read(user, owner)
         grants = {

@@ -13,8 +13,8 @@ PassesUp = Callable[[GroupFacts], GrantState | None]
 """A function that says whether membership in an included group grants the including group.
 
 For example, `media` includes `family`, and the function gets the facts about `family`. If it
-returns ACTIVE, the account is added to `media`. With KEEP_ONLY, the account stays in `media` but
-is not added. With None, `family` gives the account no access to `media`.
+returns ACTIVE, the account can be added to `media`. With KEEP_ONLY, the account can stay in `media`
+but is not added. With None, `family` itself does not count, but the groups that it includes may.
 """
 
 
@@ -85,7 +85,7 @@ def evaluate(account: AccountFacts, group: GroupFacts, passes_up: PassesUp) -> l
 def _find_path(
     account: AccountFacts, top: GroupFacts, first: Inclusion, passes_up: PassesUp
 ) -> _Path | None:
-    """Find the shortest chain of inclusions to a group that the account is directly in.
+    """Find the shortest chain of inclusions to a group that the account is directly in or joins.
 
     A chain that adds the account is preferred to a chain that only keeps it. A membership that
     itself came from includeGroups of an active LldapGroup does not count, because otherwise groups

@@ -85,8 +85,8 @@ def _why_ended(group: GroupFacts, written: ExplicitMembership) -> Cause | None:
 def _evaluate_without_object(account: AccountFacts, grant: Grant) -> Evaluation:
     """Evaluate a recorded grant whose LldapMembership no longer exists.
 
-    The grant has the uid that the LldapUser had at the time. Comparing it with the current uid
-    distinguishes a restore from a deletion that should leave the member in the group.
+    The grant normally has the uid that the LldapUser had at the time. Comparing it with the current
+    uid distinguishes a restore from a deletion that should leave the member in the group.
     """
     user = account.owner
     if not grant.by:
@@ -119,8 +119,8 @@ def _end(cause: Cause, source: Resource | None, grant: Grant | None) -> Evaluati
 def _retain(grant: Grant) -> Evaluation:
     """Return an evaluation that keeps the member as if it had been added in lldap's web UI.
 
-    The grant keeps its namespace, so the member still leaves if the LldapGroup stops allowing that
-    namespace.
+    The grant keeps its namespace, so the member normally still leaves if the LldapGroup stops
+    allowing that namespace.
     """
     kept = replace(grant, by="", owner_uid="", given=False)
     return Evaluation(

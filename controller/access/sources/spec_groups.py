@@ -21,7 +21,7 @@ def evaluate(account: AccountFacts, group: GroupFacts) -> Evaluation | None:
         cause = Cause.GROUPS if user or account.is_returning else Cause.LEFT_BEHIND
         return Evaluation(GrantState.KEEP_ONLY, cause, user, recorded, (user or recorded).namespace)
     # If the LldapUser is deleted without an explicit Retain and leaves its account unmanaged, the
-    # account leaves the groups to which the operator added it through spec.groups.
+    # spec.groups grants end for the groups to which the operator added the account.
     gives_back = account.is_finalizing and not says_retain(user) and group.was_given
     if group.spec_name and not gives_back:
         found = _evaluate_name(account, group, user, group.spec_name, recorded)
@@ -53,8 +53,9 @@ def _evaluate_name(
     if may_ask and group.can_join(namespace, group_key(name)):
         grant = group.new_grant(Source.GROUPS, account.author, namespace=namespace, name=name)
         return Evaluation(GrantState.ACTIVE, Cause.GROUPS, generated or user, grant, namespace)
-    # A recorded grant shows that admission accepted this membership earlier, so an existing member
-    # stays. The generated LldapMembership must be admitted again only to add the account again.
+    # A recorded grant normally shows that admission accepted this membership earlier, so an
+    # existing member stays. The generated LldapMembership must be admitted again only to add the
+    # account again.
     if recorded and (group.is_member or not group.accepts(recorded.namespace)):
         is_replaced = admission is Admission.REPLACED
         # Record the name that spec.groups has now, so that it still works after another rename.
@@ -64,11 +65,11 @@ def _evaluate_name(
         )
     if admission is Admission.DENIED:
         return None
-    # Do not convert an includeGroups grant into a spec.groups grant if the LldapUser is being
-    # deleted. Its last reconcile may be over, and then the converted grant would never be revoked.
+    # Do not convert an includeGroups grant into a spec.groups grant if `is_going` is set. The
+    # deleted LldapUser's last reconcile may be over, and then the new grant would never be revoked.
     granted = (group.granted_to if account.is_going else group.replaceable_by)(namespace)
-    # An LldapUser that is being finalized does not wait for admission, because the generated
-    # LldapMembership cannot be created if the whole namespace is being deleted.
+    # If `is_finalizing` is set, take the grant over without waiting for admission, because the
+    # generated LldapMembership cannot be created if the whole namespace is being deleted.
     if granted and (is_admitted or (admission is Admission.PENDING and account.is_finalizing)):
         grant = replace(granted, source=Source.GROUPS, by="", owner_uid="", name=name)
         return Evaluation(GrantState.KEEP_ONLY, Cause.GROUPS, user, grant, namespace)
