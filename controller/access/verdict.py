@@ -15,9 +15,9 @@ class GrantState(enum.Enum):
     ACTIVE = enum.auto()
     """The grant asks for the account to be a member."""
     KEEP_ONLY = enum.auto()
-    """The grant keeps an existing member in the group, but does not add the account."""
+    """The grant normally keeps an existing member in the group, but does not add the account."""
     ENDED = enum.auto()
-    """The grant has ended. The member leaves unless another grant keeps it in the group."""
+    """The grant has ended. The member normally leaves unless another grant keeps it."""
 
 
 class Verdict(enum.Enum):
@@ -63,8 +63,8 @@ class Cause(enum.StrEnum):
     FORMER_NAME = "the name still means a renamed group that the account is in"
 
 
-# With these causes, no existing and admitted object asks for the membership. They therefore do not
-# protect a member from removal by exactMembers.
+# A grant with one of these causes does not protect a member from removal by exactMembers, because
+# the object that asked for the membership was deleted or its request is not in effect yet.
 _UNDECLARED = frozenset({Cause.RETAINED, Cause.LEFT_BEHIND, Cause.UNADMITTED})
 
 
@@ -74,7 +74,7 @@ class Evaluation(NamedTuple):
     state: GrantState
     cause: Cause
     source: Resource | None = None
-    """The Kubernetes object that causes this state, or None if there is no such object."""
+    """The Kubernetes object to which this state is attributed, or None."""
     grant: Grant | None = None
     """The grant for the account's record of grants, or None. An ended grant is usually erased."""
     namespace: str = ""
@@ -84,7 +84,7 @@ class Evaluation(NamedTuple):
     through: Group | None = None
     """The included group through which the account is a member or would join, or None."""
     valid_seconds: float | None = None
-    """The seconds after which this state expires even if no object changes, or None."""
+    """The seconds after which this state may change even if no object changes, or None."""
     is_outdated: bool = False
     """Whether the grant is kept only because an upgrade must not remove existing members."""
     ends_soon: bool = False
@@ -104,7 +104,7 @@ class Decision:
     verdict: Verdict
     cause: Cause = Cause.NONE
     source: Resource | None = None
-    """The Kubernetes object that causes the verdict, or None if there is no such object."""
+    """The Kubernetes object to which the verdict is attributed, or None."""
     grants: tuple[Grant, ...] = ()
     """The grants that the account's record of grants should have for this group.
 
@@ -119,7 +119,7 @@ class Decision:
 
     @property
     def is_declared(self) -> bool:
-        """Whether at least one grant for this membership is declared by a Kubernetes object."""
+        """Whether at least one grant in `evaluations` counts as declared by a Kubernetes object."""
         return any(each.is_declared for each in self.evaluations)
 
     @property

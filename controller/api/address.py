@@ -13,7 +13,7 @@ _ADDRESS: Final = re.compile(
 
 
 def describe_undeliverable(spec: Mapping[str, Any]) -> str | None:
-    """Return a warning if an LldapUser's spec.email lacks the form NAME@DOMAIN, or else None.
+    """Return a warning if an LldapUser's spec.email does not look deliverable, or else None.
 
     Two cases get no warning. An account with passwordPolicy Generate belongs to an application,
     which needs no mail. An empty address is normal, because lldap creates its first admin that way.

@@ -82,8 +82,8 @@ class Field:
     apply refuses an explicit null. The operator treats a stored null like a missing field.
 
     A non-empty `immutable` forbids changes to the field. Its text goes into the error message and
-    says what to do instead. An immutable field must be required or have a default, because a user
-    could otherwise remove the field and then set it to another value.
+    says what to do instead. An immutable field must be required or have a default, because the CEL
+    rule that compares its old and new values fails if the field is missing.
     """
 
     name: str
@@ -94,7 +94,10 @@ class Field:
     default: str | bool | None = None
     immutable: str = ""
     model_field: str = ""
-    """The field of `lldap.User` or `lldap.Group` that stores this value. Empty if there is none."""
+    """The field of `lldap.User` or `lldap.Group` that stores this value, or "".
+
+    It is set only for the e-mail address, the display name, the first name and the last name.
+    """
 
     @property
     def default_word(self) -> str:

@@ -11,7 +11,7 @@ def file_name(kind: Kind) -> str:
 
 
 def json_schema(kind: Kind) -> Schema:
-    """Return the JSON schema of a whole manifest. Like kubectl, it refuses unknown fields."""
+    """Return the JSON schema of a whole manifest. It refuses unknown fields, except in metadata."""
     (version,) = custom_resource_definition(kind)["spec"]["versions"]
     root = _convert(version["schema"]["openAPIV3Schema"], required=True)
     root["properties"] |= {"apiVersion": {"const": API_VERSION}, "kind": {"const": kind.kind}}

@@ -28,7 +28,7 @@ class Rule:
     An individual error can set its own delay. The field is unused unless `ready` is "False".
     """
     terminal: bool = False
-    """Whether a person has to fix the failure.
+    """Whether the operator treats the failure as one that only a person can fix.
 
     If so, the object gets the condition Stalled, unless the individual error sets its own delay.
     """
