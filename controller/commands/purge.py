@@ -26,6 +26,7 @@ from controller.ownership.recyclestate import (
     is_past_delay,
     leftover_attributes,
     lldap_name_in_bin,
+    name_to_purge,
     recycle_state,
 )
 from controller.ownership.returning import is_other_person
@@ -145,7 +146,7 @@ class Purge:
             # Recommend --lldap-instance even for the default instance, because the user's
             # LLDAP_INSTANCE variable may select a different instance.
             command_args = (
-                *entry_option(kind_of(entry), state.name),
+                *entry_option(kind_of(entry), name_to_purge(entry)),
                 "--lldap-instance",
                 owner_attr.instance,
             )

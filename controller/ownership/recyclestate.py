@@ -334,13 +334,18 @@ def describe_delay(entry: Entry, what: str) -> str:
     return f"{describe_stay(entry, state)}, and keeps {what} until {until}"
 
 
-def purge_command(entry: Entry, state: RecycleState) -> str:
-    """Return the command that permanently deletes this entry from the recycle bin now.
+def name_to_purge(entry: Entry) -> str:
+    """Return the name with which the command `purge` selects this entry in the recycle bin.
 
-    The command selects by the original name. If several groups in the operator's recycle bin had
-    that name, it deletes the one whose object was deleted last.
+    For a group, this is its current name, such as `recycle-bin-<uuid>`. Several groups may have had
+    the same original name, and `purge` would then delete the one whose object was deleted last.
     """
-    return commands.purge_command(kind_of(entry), state.name, state.owner_attr.instance)
+    return entry.id if isinstance(entry, User) else entry.display_name
+
+
+def purge_command(entry: Entry, state: RecycleState) -> str:
+    """Return the command that permanently deletes this entry from the recycle bin now."""
+    return commands.purge_command(kind_of(entry), name_to_purge(entry), state.owner_attr.instance)
 
 
 def format_time(moment: datetime.datetime) -> str:

@@ -23,6 +23,7 @@ from controller.ownership.recyclestate import (
     describe_stay,
     format_time,
     lldap_name_in_bin,
+    name_to_purge,
     recycle_state,
     recycled_entries,
 )
@@ -64,7 +65,9 @@ def check_recycle_bin(site: Inventory, findings: Findings) -> None:
         )
     going = [each for each in found if not each[1].held]
     to_purge = {
-        kind: name_or_placeholder([state.name for entry, state in going if kind_of(entry) is kind])
+        kind: name_or_placeholder(
+            [name_to_purge(each) for each, _ in going if kind_of(each) is kind]
+        )
         for kind in {kind_of(entry) for entry, _ in going}
     }
     for entry, state in going:

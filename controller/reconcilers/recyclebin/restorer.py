@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 from controller.access.cacheview import CacheView
 from controller.access.plan import decide_one
 from controller.access.verdict import Verdict
+from controller.api.commands import purge_command
 from controller.harness import Resource
 from controller.login.status import MAX_LOST_GROUPS
 from controller.ownership.entries import Entry, kind_of, lldap_name_of, name_of
@@ -14,7 +15,6 @@ from controller.ownership.recyclestate import (
     RecycleState,
     describe_recycled,
     format_time,
-    purge_command,
 )
 from controller.reconcilers.common.changes import Update
 from controller.reconcilers.common.directory import LiveDirectory
@@ -128,6 +128,9 @@ def _describe_restore(
     kept = (", password and groups" if is_user else " and members") * (not state.is_locked_out)
     back = list_names(_names(entry, returning.back), 10)
     removed = list_names(dropped.remove, 10)
+    # Advise the original name, because a restored group no longer has its name from the recycle
+    # bin. After the advised deletion, it is the group of that name that was deleted last.
+    purge = purge_command(kind_of(entry), state.name, state.owner_attr.instance)
     sentences = (
         (
             f"{describe_recycled(entry, state)} was restored from the recycle bin: it is the one "
@@ -139,7 +142,7 @@ def _describe_restore(
         (
             "If the name is meant for something or somebody new, apply this object with "
             "deletionPolicy: Delete, delete it, run "
-            f"{purge_command(entry, state)}, and apply the object again"
+            f"{purge}, and apply the object again"
         ),
     )
     return ". ".join(filter(None, sentences))

@@ -262,6 +262,21 @@ def test_overdue_entry_gets_new_recycle_bin_period_after_database_restore(bed):
     assert not Directory(bed).has_user("dana")
 
 
+def test_advised_purge_deletes_older_of_two_groups_that_had_the_same_name(bed):
+    lock_out(bed, GROUP, "staff")
+    bed.group("staff", "team-b")
+    bed.settle()
+    bed.delete(GROUP, "staff", "team-b")
+    pass_the_delay(bed)
+    backup = bed.lldap.snapshot()
+    pass_the_period(bed)
+    bed.lldap.restore(backup)
+    resync(bed)
+    (warning,) = (each for each in warnings(bed, "DeletionPostponed") if "team-a" in each)
+    advised = warning.partition("purge --group ")[2].removesuffix("`")
+    assert "group staff of team-a/staff was deleted" in purge(bed, group=advised)[1]
+
+
 def test_renamed_group_keeps_name_and_members_after_database_restore(bed):
     Directory(bed).make_user("bob", "staff")
     lock_out(bed, GROUP, "staff")
