@@ -60,7 +60,7 @@ def adopted_user(
     place = find_place(arguments, servers, existing)
     content = read_lldap(arguments, servers, place, existing, silent, ignore_refused=[username])
     content = _with_valid_addresses(content, silent)
-    made = [] if content.restored else manifests(content, place, silent, existing=existing)
+    made = manifests(_without_restored(content), place, silent, existing=existing)
     user = next((each for each in made if each.kind == LLDAP_USER.kind), None)
     account = next((each for each in content.as_read if isinstance(each, User)), None)
     # Keep only the messages that name this account. Other messages concern, for example, the
@@ -74,6 +74,18 @@ def adopted_user(
         sys.stderr.write("".join(lines))
         note_variables([user], Report(sys.stderr))
     return adopted
+
+
+def _without_restored(content: Content) -> Content:
+    """Remove the accounts and groups that `adopt` would restore from the recycle bin.
+
+    A username also selects a deleted group of the same name. That group must neither prevent the
+    account's lock-out nor appear in the new LldapUser's spec.groups.
+    """
+    directory = content.directory
+    users = [each for each in directory.users if each.uuid not in content.restored]
+    groups = [each for each in directory.groups if each.uuid not in content.restored]
+    return replace(content, directory=replace(directory, users=users, groups=groups))
 
 
 def _with_valid_addresses(content: Content, report: Report) -> Content:

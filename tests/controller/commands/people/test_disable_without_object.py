@@ -11,7 +11,7 @@ from controller.api import API_VERSION
 from controller.commands.writing.repository import Repository
 from tests.support import kustomize
 from tests.support.migration import apply_object
-from tests.support.oneadmin import USER, restart, wait
+from tests.support.oneadmin import GROUP, PAST_THE_DELAY, USER, restart, wait
 
 DISABLE = "disable walt --yes --output lldap"
 
@@ -53,6 +53,19 @@ def test_disable_advises_working_command_if_given_namespace_may_not_adopt_accoun
     assert (cli_bed.logs_in("walt"), objects_of_walt(cli_bed)) == (True, [])
     cli_bed.must(shlex.join([*shlex.split(advised)[2:], "--yes"]))
     assert (cli_bed.logs_in("walt"), objects_of_walt(cli_bed)) == (False, ["people/walt"])
+
+
+@pytest.mark.parametrize("seconds", [30, PAST_THE_DELAY], ids=["group has members", "emptied"])
+def test_disable_locks_out_account_that_has_the_name_of_a_deleted_group(cli_bed, seconds):
+    cli_bed.bed.group("walt")
+    wait(cli_bed.bed)
+    cli_bed.web_ui.make_user("walt", "walt")
+    cli_bed.bed.delete(GROUP, "walt")
+    wait(cli_bed.bed, seconds)
+    cli_bed.must(DISABLE)
+    assert (cli_bed.logs_in("walt"), objects_of_walt(cli_bed)) == (False, ["people/walt"])
+    (file,) = Path("lldap").rglob("walt.yaml")
+    assert "groups" not in yaml.safe_load(file.read_text())["spec"]
 
 
 def follow_advice(cli_bed, said):
