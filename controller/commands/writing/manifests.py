@@ -339,11 +339,16 @@ class _ManifestBuilder:
     def secrets(self, users: Mapping[str, Manifest]) -> Iterator[Manifest]:
         for key, user in users.items():
             password = self._content.passwords.get(key)
-            # Skip the Secret if the LldapUser in `user.replaces` has a generated password. An empty
-            # Secret would take the place of the Secret that the operator writes.
-            is_generated = user.replaces and user.replaces.spec.get("passwordPolicy") in GENERATING
+            # Skip the Secret if the existing LldapUser has a generated password. This Secret would
+            # take the place of the Secret that the operator writes.
+            is_generated = str(self._existing_spec(user).get("passwordPolicy")) in GENERATING
             if password is not None and not is_generated:
                 yield _secret(user, password)
+
+    def _existing_spec(self, user: Manifest) -> Mapping[str, Any]:
+        """Return the LldapUser's spec from the output folder, or else from the cluster, or {}."""
+        written = self._existing.find(user.body, user.namespace)
+        return written.body["spec"] if written else user.replaces.spec if user.replaces else {}
 
     def memberships(
         self, users: Mapping[str, Manifest], *, groups_in_users: bool
@@ -356,8 +361,7 @@ class _ManifestBuilder:
             label = f"{user_label(user_id)} in {group_label(group)}"
             name = names.give_pair(user.name, self._names[key])
             spec = {"userName": user_id, "groupName": group}
-            written = self._existing.find(user.body, user.namespace)
-            known = written.body["spec"] if written else user.replaces.spec if user.replaces else {}
+            known = self._existing_spec(user)
             names_groups = groups_in_users or self._content.access_only or "groups" in known
             for made in self._made(LLDAP_MEMBERSHIP, name, spec, label, user.namespace):
                 # Keep an existing LldapMembership rather than move the group into spec.groups,

@@ -77,6 +77,17 @@ def test_export_neither_changes_nor_duplicates_existing_file_when_lldap_is_uncha
     assert list(tmp_path.rglob("ida*")) == []
 
 
+@pytest.mark.parametrize(
+    ("policy", "secrets"), [("Generate", 0), ("GenerateOnce", 0), ("Ignore", 1)]
+)
+def test_export_writes_no_empty_secret_if_existing_file_has_generated_password(
+    export, ida, tmp_path, policy, secrets
+):
+    ida.write_text(IDA.partition("passwordSecretRef")[0] + f"passwordPolicy: {policy}\n")
+    assert export("--secrets").code == 0
+    assert len(list(tmp_path.rglob("ida-password.yaml"))) == secrets
+
+
 @pytest.mark.parametrize(("encoding", "newline"), [("utf-8", "\n"), ("utf-16", "\r\n")])
 def test_export_rewrites_only_changed_values_in_existing_file(bed, export, ida, encoding, newline):
     ida.write_text(IDA, encoding, newline=newline)
