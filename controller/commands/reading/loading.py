@@ -209,7 +209,7 @@ class _Loader:
         """
 
         def is_skipped(path: Path) -> bool:
-            return path.name == ".git" or self._inputs.is_excluded(path)
+            return path.name == ".git" or self._inputs.is_excluded(path) or not _can_walk(path)
 
         for folder in filter(os.path.isdir, self._given()):
             # Ignore read errors here, because `_walk` has already reported unreadable folders
@@ -322,6 +322,16 @@ class _Loader:
     def _unreadable(self, file: str, line: int, why: str) -> None:
         self._loaded.unread.append(file)
         self._findings.add(file, line, why)
+
+
+def _can_walk(path: Path) -> bool:
+    """Return whether `walk_files` can visit `path` without an error, which would end the walk."""
+    try:
+        if is_dir(path):
+            next(path.iterdir(), None)
+    except OSError:
+        return False
+    return True
 
 
 def _chart_of(file: Path) -> Path | None:

@@ -2,6 +2,7 @@
 
 import json
 import os
+from pathlib import Path
 
 import pytest
 import yaml
@@ -121,3 +122,17 @@ def test_validate_prints_report_without_crashing_for_arbitrary_field_values(data
     code, lines = validate(json.dumps(body))
     assert code == (", 0 mistakes" not in lines[-1])
     assert all(line.isprintable() for line in lines)
+
+
+def test_validate_reports_hidden_manifest_after_unreadable_hidden_folder(check, monkeypatch):
+    list_folder = Path.iterdir
+
+    # File modes cannot be used here, because they do not apply to root.
+    def deny_cache(folder):
+        if folder.name == ".cache":
+            raise PermissionError(13, "Permission denied", str(folder))
+        return list_folder(folder)
+
+    monkeypatch.setattr(Path, "iterdir", deny_cache)
+    _, lines = check({".cache/x": "", "devs.yaml": group("devs"), "z/.ops.yaml": group("ops")})
+    assert lines[0].startswith("z/.ops.yaml: not checked: hidden files are not read")
