@@ -7,6 +7,7 @@ indentation, and drop the comments of a removed entry.
 import bisect
 import json
 import re
+from collections.abc import Iterator
 from contextlib import suppress
 from itertools import pairwise
 from typing import Any
@@ -15,6 +16,8 @@ import yaml
 
 from controller.commands.reading.documents import Document, read_documents
 from controller.commands.writing.manifest import block_lines, flow_text
+
+_COMMENT = re.compile(r"#[^\r\n]*")
 
 
 class NotEditableError(Exception):
@@ -39,8 +42,7 @@ def edit_document(document: Document, wanted: object) -> str:
 class _Editor:
     """Edits the text of one YAML document. An instance can be used only once.
 
-    YAML comments inside a removed or replaced value are kept, on lines of their own. Only a comment
-    after the `|` or `>` of a block scalar is lost.
+    YAML comments inside a removed or replaced value are kept, on lines of their own.
     """
 
     def __init__(self, document: Document) -> None:
@@ -49,13 +51,7 @@ class _Editor:
         is_ended = document.is_json or document.text.endswith("\n")
         self._text = document.text + ("" if is_ended else self._newline)
         self._splices: list[tuple[int, int, str]] = []
-        self._comments = [
-            found.span()
-            for before, after in pairwise(yaml.scan(self._text, yaml.SafeLoader))
-            for found in re.compile(r"#[^\r\n]*").finditer(
-                self._text, before.end_mark.index, after.start_mark.index
-            )
-        ]
+        self._comments = list(_find_comments(self._text))
 
     def edit(self, wanted: object) -> str:
         root = yaml.compose(self._text, yaml.SafeLoader)
@@ -152,6 +148,17 @@ class _Editor:
             return max(map(self._end, last if isinstance(last, tuple) else [last]))
         start: int = node.start_mark.index
         return start + len(self._text[start : node.end_mark.index].rstrip())
+
+
+def _find_comments(text: str) -> Iterator[tuple[int, int]]:
+    """Yield the start and end index of each YAML comment in `text`, in order."""
+    for token, following in pairwise(yaml.scan(text, yaml.SafeLoader)):
+        gaps = [(token.end_mark.index, following.start_mark.index)]
+        # Comments lie between tokens, except for a comment after the `|` or `>` of a block scalar.
+        if isinstance(token, yaml.ScalarToken) and token.style in {"|", ">"}:
+            gaps.insert(0, (token.start_mark.index, text.find("\n", token.start_mark.index)))
+        for start, end in gaps:
+            yield from (found.span() for found in _COMMENT.finditer(text, start, end))
 
 
 def _is_block(node: yaml.Node) -> bool:

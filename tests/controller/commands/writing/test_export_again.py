@@ -189,3 +189,10 @@ def test_edit_document_keeps_all_comments_for_any_change_and_yaml_style(old, new
     edited = edit_document(document, {"spec": new})
     assert yaml.safe_load(edited) == {"spec": new}
     assert {edited.count(comment) for comment in comments} == {1}
+
+
+@pytest.mark.parametrize("header", ["|", ">-", "|2+"])
+@pytest.mark.parametrize(("new", "line"), [({"b": "x"}, "b: x\n"), ({}, "")])
+def test_edit_document_keeps_comment_in_header_of_block_scalar(header, new, line):
+    (document,) = read_documents(f"a: 1\nb: {header} # why\n  text # no comment\nc: 2\n")
+    assert edit_document(document, {"a": 1, **new, "c": 2}) == f"a: 1\n# why\n{line}c: 2\n"
