@@ -363,8 +363,9 @@ class InformerMetrics:
         self._lists.labels(name).observe(seconds)
         self._objects.labels(name).set(objects)
         # Create these two failure series at 0, or Prometheus's `increase()` would miss the first
-        # failure that each of them counts.
-        self._handler_failures.labels(name)
+        # failure that each of them counts. Handlers report under the informer's name, such as
+        # "lldapusers", while the reflector of one namespace is named "lldapusers in people".
+        self._handler_failures.labels(name.partition(" in ")[0])
         self._failures.labels(name, "ConnectionFailed")
 
     def event(self, name: str, event_type: str) -> None:

@@ -10,6 +10,8 @@ from prometheus_client.openmetrics.parser import text_string_to_metric_families
 
 from controller.harness.handler import Result
 from controller.telemetry.metrics import Metrics
+from informers import by_namespace
+from tests.informers.scripted import Rig, ScriptedListWatch, page
 from tests.support.envtest import ROOT
 from tests.support.system import needs_linux
 from workqueue import QueueStats
@@ -178,3 +180,13 @@ def test_objects_gauge_counts_by_kind_and_ready_status(metrics):
     assert objects("LldapGroup", "Unknown") == 1
     assert value(metrics, "lldap_operator_conflicts", kind="LldapUser") == 2
     assert value(metrics, "lldap_operator_conflicts", kind="LldapGroup") == 1
+
+
+@pytest.mark.parametrize("namespaces", [None, ["a", "b"]])
+def test_handler_failures_start_at_zero_under_the_name_that_handlers_report(metrics, namespaces):
+    sources = by_namespace(namespaces, lambda _: ScriptedListWatch([page(7)]))
+    rig = Rig(sources, metrics=metrics.informers)
+    for reflector in rig.informer.reflectors:
+        reflector.step()
+    series = "lldap_operator_informer_handler_failures_total"
+    assert value(metrics, series, informer=rig.registration.name) == 0
