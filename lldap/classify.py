@@ -87,6 +87,8 @@ def http_error(asked: Asked, answer: Answer) -> errors.LldapError:
         return interception_error(answer)
     if answer.status == 409:
         return errors.Conflict(f"{asked.operation}: HTTP 409", _error_code(answer.body))
+    if answer.status == 413:
+        return errors.Rejected(f"{asked.operation}: the request exceeds lldap's limit of 16 MiB")
     error = _first(asked, answer.status, answer.body[:MAX_TEXT].decode(errors="replace"))
     error.server_text = ""
     return error

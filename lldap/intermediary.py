@@ -3,9 +3,6 @@
 lldap uses few HTTP statuses, and begins its error texts with known words. A response that does not
 fit is taken to come from an intermediary. Advice about lldap's accounts or its log would then
 mislead, because lldap may never have seen the request.
-
-HTTP 413 always counts as an intermediary's response, although lldap also sends it for a GraphQL
-request of more than 16 MiB.
 """
 
 import re
@@ -16,6 +13,8 @@ _OWN_401 = re.compile(
     rb"`?Authentication (?:protocol )?error|Unauthorized: `"
     rb"|(?:Invalid|Expired|Unsupported) JWT|JWT was logged out"
 )
+# lldap's web framework sends this text with HTTP 413, for a GraphQL request of more than 16 MiB.
+_OWN_413 = re.compile(rb"payload reached size limit", re.IGNORECASE)
 _OWN_STATUSES = frozenset({200, 400, 404, 405, 408, 409, 431, 500})
 _HTML = re.compile(rb"\s*<(?:!doctype|html|head|body)", re.IGNORECASE)
 # lldap responds with its web UI to a GET request for a path that it does not know.
@@ -35,6 +34,8 @@ def is_intercepted(answer: Answer) -> bool:
     """
     if answer.status == 401:
         return not _OWN_401.match(answer.body)
+    if answer.status == 413:
+        return not _OWN_413.match(answer.body)
     if answer.status not in _OWN_STATUSES:
         return True
     if answer.content_type.lower().startswith("text/html") or _HTML.match(answer.body):

@@ -237,6 +237,12 @@ def test_http_413_is_rejected_error_that_names_proxy_body_size_setting():
     assert "client_max_body_size" in str(error)
 
 
+def test_http_413_from_lldap_itself_is_rejected_error_that_blames_no_proxy():
+    error = http_error(BOB, Answer(413, "text/plain", b"payload reached size limit"))
+    assert (type(error), error.intercepted) == (Rejected, False)
+    assert "16 MiB" in str(error)
+
+
 def test_database_lock_error_from_auth_endpoint_is_transient():
     body = f"`{DATABASE}(code: 5) database is locked``".encode()
     error = http_error(Asked("/auth/opaque/register/finish"), Answer(500, "", body))
