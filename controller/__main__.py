@@ -4,6 +4,7 @@ import signal
 import sys
 from types import FrameType
 
+from controller.commands.parser import command_first
 from controller.commands.table import PLUGIN, PROGRAM
 
 # Like SIGTERM and SIGINT, these signals terminate a process by default. They get a handler, so that
@@ -50,13 +51,18 @@ def _require_posix() -> None:
         raise SystemExit(2)
 
 
+def _is_run() -> bool:
+    """Return whether the command is `run`, which may follow an option such as --kubeconfig."""
+    return command_first(sys.argv[1:])[:1] == ["run"]
+
+
 def _other_ending_signals() -> list[int]:
     """Return the terminating signals, besides SIGTERM and SIGINT, that need a clean-up handler.
 
     Signals that the parent process has set to be ignored, as nohup does with SIGHUP, are left out.
-    The list is empty if the first argument is `run`.
+    The list is empty if the command is `run`.
     """
-    if sys.argv[1:2] == ["run"]:
+    if _is_run():
         return []
     numbers = [getattr(signal, f"SIG{name}", 0) for name in (*_ENDING, *_ENDING_ON_LINUX)]
     numbers += range(getattr(signal, "SIGRTMIN", signal.NSIG), signal.NSIG)
@@ -66,14 +72,14 @@ def _other_ending_signals() -> list[int]:
 def _ended(number: int, _frame: FrameType | None) -> None:
     """Handle a terminating signal by exiting with 128 plus its number, as shells expect.
 
-    If the first argument is `run`, exit with 0 instead, because that command uses this handler only
-    before it starts work.
+    If the command is `run`, exit with 0 instead, because that command uses this handler only before
+    it starts work.
     """
     # A closing terminal can send two signals, and the second one must not interrupt the clean-up.
     for each in signal.valid_signals():
         if signal.getsignal(each) is _ended:
             signal.signal(each, lambda *_: None)
-    raise SystemExit(0 if sys.argv[1:2] == ["run"] else 128 + number)
+    raise SystemExit(0 if _is_run() else 128 + number)
 
 
 if __name__ == "__main__":

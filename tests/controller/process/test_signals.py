@@ -25,10 +25,12 @@ sys.exit(main())
 
 
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT])
-@pytest.mark.parametrize(("command", "code"), [("run", 0), ("export", 128)])
+@pytest.mark.parametrize(
+    ("command", "code"), [("run", 0), ("--kubeconfig file run", 0), ("-n run export", 128)]
+)
 def test_signal_during_module_import_exits_process_without_traceback(number, command, code):
     with subprocess.Popen(
-        [sys.executable, "-c", BLOCKED, command],
+        [sys.executable, "-c", BLOCKED, *command.split()],
         stdout=subprocess.PIPE,
         stderr=subprocess.PIPE,
         text=True,
