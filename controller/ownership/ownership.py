@@ -144,12 +144,13 @@ class Ownership:
     ) -> tuple[Group, RecycleState] | None:
         """Return the group in the recycle bin that used to have the name of the group `entry`.
 
-        The group must be kept for the object (`RecycleState.is_for`), but its cluster and instance
-        are not checked. The result includes the group's recycle state, and is None if there is no
-        such group.
+        The group must be kept for the object (`RecycleState.is_for`) by this cluster and instance,
+        because the object could not restore any other group. The result includes the group's
+        recycle state, and is None if there is no such group.
         """
         found = recycled_groups(self._mirror, name_of(entry)) if isinstance(entry, Group) else []
-        return next(((g, s) for g in found if (s := recycle_state(g)) and s.is_for(resource)), None)
+        ours = ((g, s) for g in found if (s := recycle_state(g)) and s.is_of(self._settings))
+        return next(((group, state) for group, state in ours if state.is_for(resource)), None)
 
     def taken_from(self, owner: Resource, entry: Entry) -> str | None:
         """Return the namespace from which the account was taken uninvited, or None.

@@ -88,3 +88,14 @@ def test_user_dry_run_updates_when_group_is_created_in_web_ui(bed):
     Directory(bed).make_group("club")
     wait(bed)
     assert "add ann to club" in bed.message(USER, "ann")
+
+
+def test_adopting_group_does_not_advise_restoring_former_group_of_another_cluster(bed):
+    bed.group("staff")
+    lock_out(bed, GROUP, "staff")
+    Directory(bed).make_group("staff")
+    bed.start(settings={**reconciler_settings(ONE_ADMIN), "cluster": "cluster-2"})
+    bed.group("staff")
+    wait(bed)
+    assert bed.ready(GROUP, "staff") == ("True", "Verified")
+    assert warnings(bed, "NotRestored") == []
