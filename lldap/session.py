@@ -160,9 +160,10 @@ class Session:
         self._lock = threading.Lock()
         self._newest: Login | None = None
         self._under_way: Future[Login] | None = None
-        # The generation of the last login that got HTTP 401 although it had just been renewed. The
-        # /auth endpoints use the same 401 for a missing privilege as for a bad token. If they
-        # refuse this login again, another renewal would not help and is skipped.
+        # The number (`generation`) of the last login whose new token was refused with HTTP 401. A
+        # 401 normally means a bad token, so the session logs in again and repeats the request. But
+        # the /auth endpoints also send 401 for a missing privilege, which no new login can fix. So
+        # a 401 from /auth does not cause another login while this login is in use.
         self._refused_generation = 0
         self._refused: tuple[Credentials, LldapError] | None = None
 

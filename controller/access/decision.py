@@ -163,8 +163,10 @@ def _weigh_inclusion(
     if included.state is GrantState.KEEP_ONLY and any(
         _is_refused(account, group, each) for each in others
     ):
-        # The group no longer allows the account's namespace, so end this inclusion too. Otherwise
-        # a tenant could keep its users in the group by deleting its own included LldapGroup.
+        # The group no longer allows the account's namespace, so end this inclusion too. An
+        # inclusion can be KEEP_ONLY after the included group's LldapGroup is deleted. If KEEP_ONLY
+        # still applied here, a tenant could delete that LldapGroup to keep its users in a group
+        # that refuses them.
         return included._replace(state=GrantState.ENDED, cause=Cause.NOT_INCLUDED)
     is_recorded = group.grants or any(
         each.grant or each.state is GrantState.ENDED for each in others
@@ -330,8 +332,8 @@ def _is_out_of_reach(account: AccountFacts, group: GroupFacts) -> bool:
 def _passes_up(account: AccountFacts, group: GroupFacts) -> GrantState | None:
     """Return how the account's membership in `group` counts for the groups that include `group`.
 
-    ACTIVE means that an including group adds the account, and KEEP_ONLY that it only keeps an
-    existing member. None means that this membership does not count.
+    ACTIVE means that those groups add the account. KEEP_ONLY means that they keep the account if it
+    is already a member. None means that this membership does not count.
     """
     # The caller follows the includeGroups of an active LldapGroup itself. For any other group, the
     # includeGroups grants that are already recorded are evaluated here.

@@ -99,7 +99,8 @@ class GroupFacts:
     grants: tuple[Grant, ...] = ()
     """The account's grants for this group that this operator is responsible for.
 
-    They come from the record of grants, or are inferred from LldapMemberships if it lacks them.
+    The grants are read from the record of grants. Grants that are missing from that record are
+    inferred from LldapMemberships.
     """
     foreign_grants: tuple[Grant, ...] = ()
     """The recorded grants for which an operator of another cluster or instance is responsible."""

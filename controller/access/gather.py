@@ -252,8 +252,8 @@ def _inclusions(
             continue
         elif not is_built_in(name) or view.may_join(owner.namespace, group):
             yield Inclusion(group, name, adds)
-        # In the remaining cases, the included group is built in, and the namespace of the including
-        # LldapGroup may not join it now. Existing members can be kept, but no members are added.
+        # In the remaining cases, `owner` includes a built-in group that its namespace may not join
+        # now. Existing members can be kept, but no members are added.
         elif is_from_release and _keeps_old_members(owner):
             yield Inclusion(group, name, adds=False, is_outdated=True)
         elif (seconds := _new_for_seconds(view, child)) or not view.is_active(child):
@@ -325,8 +325,9 @@ def _under_former_names(
 ) -> Iterator[Resource]:
     """Yield the LldapMemberships that name the group by a former name, and have no grant.
 
-    Such an object only protects its member from exactMembers. After the group is renamed, the
-    object is found by the group's uuid in its status.
+    Such an LldapMembership does not add the user to the group. It only stops exactMembers from
+    removing the user. Its spec still has the group's old name, so it is matched to the group by the
+    uuid in its status.
     """
     for each in view.cache.memberships_of_user(account.user.id):
         is_meant = each.recorded.get("groupUuid") == group.uuid and "userId" not in each.recorded

@@ -34,7 +34,10 @@ class LabelledInstances:
     Accounts and groups in the recycle bin do not count.
     """
     is_contested: Callable[[Resource], bool]
-    """Returns whether an operator with another lldap overwrote a status that this process wrote."""
+    """Returns whether another operator overwrote the status that this process wrote to the object.
+
+    Only an operator that manages a different lldap server counts.
+    """
     forget: Callable[[str], None]
     """Drops the in-memory state of an object that belongs to another instance, given its uid."""
     release_command: Callable[[str, Resource], str]

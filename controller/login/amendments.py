@@ -65,9 +65,10 @@ def decide_amendment(facts: LoginFacts) -> Amend | None:
 def _follow_dates(facts: LoginFacts) -> Amend | None:
     """Update the password record when lldap starts or stops reporting password dates.
 
-    An upgrade to lldap 0.6.3 gives every password the date of the upgrade. Comparing dates then no
-    longer shows whether a person has changed the password, so a stage in DESCRIBING_ONE_DATE
-    becomes UNKNOWN.
+    The operator notices a password change by comparing the date in the record with the date in
+    lldap. An upgrade to lldap 0.6.3 gives every password the date of the upgrade, which hides any
+    earlier change. So the stage becomes UNKNOWN if it is only valid while the password is
+    unchanged. DESCRIBING_ONE_DATE lists those stages.
     """
     record = facts.record
     if record is None or (facts.has_dates and not facts.have_dates_appeared):

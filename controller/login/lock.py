@@ -95,8 +95,8 @@ def after_enabling(facts: LoginFacts, action: Enable) -> LoginFacts:
 def voids_generated_password(facts: LoginFacts, action: Enable) -> bool:
     """Return whether enabling the account must invalidate the password in its generated Secret."""
     # The recycle bin locks an account out without marking the Secret's password as revoked, so that
-    # has to happen now. If the lock-out was not confirmed yet, the placeholder e-mail address shows
-    # that it had begun.
+    # has to happen now. `has_disabled_address` covers a lock-out that began but was not confirmed,
+    # because the account then already has the placeholder e-mail address.
     is_void = action.transition is Transition.ENABLE_WITHOUT_PASSWORD
     return is_void or facts.has_disabled_address or facts.policy is PasswordPolicy.GENERATE_ONCE
 

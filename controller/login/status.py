@@ -84,8 +84,9 @@ class PasswordStatus:
     replaced_at = _Field[str]("passwordReplacedAt")
     """The time at which the policy Generate replaced the password because its Secret was lost.
 
-    It is set only if this LldapUser had not verified the account's password before, as after a
-    rebuild of the cluster. Deleting the Secret later to get a new password does not set it.
+    The field is set only when the password is replaced before this LldapUser has verified it, for
+    example after a rebuild of the cluster. Once the password has been verified, deleting the Secret
+    gives the account a new password but does not set this field.
     """
     binding = _Field[Object]("binding")
     """A reference `{"name": ...}` to the generated Secret, or None if none is maintained."""

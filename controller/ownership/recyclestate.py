@@ -106,9 +106,9 @@ class RecycleState:
     """spec.expiresAt of the deleted object, or None. It applies even while the deletion is held."""
     held: Held | None = None
     is_confirmed: bool = False
-    """Whether the guard against mass deletion had held this deletion, and it was then confirmed.
+    """Whether this deletion was confirmed after the guard against mass deletion had held it.
 
-    An admin need not have agreed. The operator also confirms it when spec.expiresAt passes.
+    Either an admin confirmed the deletion, or the operator did because spec.expiresAt had passed.
     """
     successor: str = ""
     """The `namespace/name` of the object that the deleted object's successor annotation named.

@@ -49,10 +49,15 @@ def real_addresses(*addresses: object) -> frozenset[str]:
 def is_other_person(resource: Resource, entry: Entry) -> bool:
     """Return whether the LldapUser seems to be for another person than the leftover account.
 
-    That is assumed if the account has known addresses and spec.email matches none of them. The
-    check applies to an account that a deleted object has retained, unless it has an invitation. It
-    also applies to an account in the recycle bin, if the lock-out has begun or the LldapUser was
-    created after the deletion delay. The deleted object's named successor is exempt there.
+    That is assumed if the account has known e-mail addresses and spec.email matches none of them.
+    Only these accounts are checked:
+
+    - An account that a deleted object has retained, unless the account has an invitation.
+    - An account in the recycle bin, if its lock-out has begun or the LldapUser was created after
+      the deletion delay had ended.
+
+    For an account in the recycle bin, return False if the deleted object named this LldapUser as
+    its successor.
     """
     if not isinstance(entry, User):
         return False

@@ -45,7 +45,7 @@ class DifferenceHandler:
     |---|---|
     | any field of an account or group | the objects that name or own it; its recycle bin key |
     | its existence, name, owner or grants | also its LldapMemberships, and its groups or members |
-    | a membership | the LldapUser, LldapGroup, LldapMemberships and including groups |
+    | a membership | its LldapUser, LldapGroup and LldapMemberships; groups that include the group |
     | an attribute in the schema | its LldapAttributeSchemas, and the objects that use it |
 
     Two operators could undo each other's changes forever. So a change that keeps coming back is

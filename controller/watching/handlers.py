@@ -304,12 +304,17 @@ class KindHandler:
 
 
 class IncludedUserHandler:
-    """Enqueues including LldapGroups when an LldapUser is deleted, paused or put into dry-run.
+    """Enqueues LldapGroups when an LldapUser is deleted, paused or put into dry-run.
 
-    An LldapUser can keep its account out of groups that would add it through includeGroups.
-    Deleting the LldapUser lifts that block. Pause and dry-run can lift it too, for example if the
-    LldapUser is disabled but could not lock out its protected account. An account that waits for
-    its password to be replaced keeps waiting during a pause or dry run.
+    An LldapGroup with includeGroups adds the members of the groups that it includes, but an
+    LldapUser can prevent that for its own account. The LldapGroup may be able to add the account
+    after either of these changes:
+
+    - The LldapUser is deleted.
+    - The LldapUser is paused or put into dry-run. This matters, for example, if the LldapUser is
+      disabled but could not lock out its protected account.
+
+    A pause or dry run does not help an account that is waiting for its password to be replaced.
     """
 
     def __init__(self, cache: Cache, queues: Queues, mirror: Mirror) -> None:
@@ -319,12 +324,15 @@ class IncludedUserHandler:
         """Do nothing, because the new LldapUser's own reconcile adds the account to its groups."""
 
     def on_update(self, old: Object, new: Object) -> None:
-        """Enqueue the including LldapGroups when the LldapUser is paused or put into dry-run."""
+        """Enqueue the LldapGroups that include the account's groups if the user was just suspended.
+
+        An LldapUser is suspended while it is paused or in dry-run.
+        """
         if is_suspended(Resource(new)) and not is_suspended(Resource(old)):
             self._queue_groups(lldap_name_of(Resource(new)))
 
     def on_delete(self, obj: Object, final_state_unknown: bool) -> None:
-        """Enqueue the including LldapGroups, in case the deleted user's account stays in lldap."""
+        """Enqueue the LldapGroups that include the account's groups, as the account may remain."""
         del final_state_unknown
         self._queue_groups(lldap_name_of(Resource(obj)))
 

@@ -112,7 +112,7 @@ def test_group_changes_and_errors_emit_events(bed):
 # --- cleanup ---
 
 
-def test_cleanup_deletes_group(bed, directory):
+def test_deleting_lldapgroup_deletes_its_group_in_lldap(bed, directory):
     bed.group("devs")
     becomes(bed, "LldapGroup", "devs")
     delete(bed, "LldapGroup", "devs")

@@ -180,7 +180,7 @@ def test_user_does_not_adopt_new_account_with_username_of_its_deleted_account(be
     assert (groups_of(bed, "bob"), notes(bed)) == ({"staff"}, [])
 
 
-def test_user_does_not_inherit_recycled_account_with_username_of_its_deleted_account(bed):
+def test_lldapuser_does_not_take_over_another_persons_recycled_account_with_same_username(bed):
     delete_in_lldap(bed)
     Directory(bed).make_user("bob")
     apply(bed, "other", email="bob@by-hand.example", groups=[], deletionPolicy="Delete")

@@ -26,7 +26,7 @@ def texts(word):
     return [text for each, text in INSTRUCTIONS if each == word]
 
 
-def test_dockerfile_passes_hadolint():
+def test_hadolint_reports_no_problems_in_dockerfile():
     command = [HADOLINT, ROOT / "Dockerfile"]
     ran = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
     assert (ran.returncode, ran.stdout) == (0, "")

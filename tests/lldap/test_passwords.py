@@ -253,7 +253,7 @@ def test_end_sessions_refuses_operators_own_account():
 
 
 @pytest.mark.parametrize("allowed", [0, 1])
-def test_before_write_hook_can_abort_login_and_logout_of_end_sessions(allowed):
+def test_ending_sessions_stops_when_before_write_hook_raises_at_login_or_logout(allowed):
     permits = [None] * allowed
     bed = PasswordBed(V0_7, before_write=lambda _: permits.pop())
     bed.lldap.set_password("alice", CANARY.decode())

@@ -10,7 +10,7 @@ from controller.access.verdict import Cause, Evaluation, GrantState
 from controller.api.group import MAX_INCLUDE_DEPTH
 
 PassesUp = Callable[[GroupFacts], GrantState | None]
-"""A function that says whether membership in an included group grants the including group.
+"""A function that says whether a group's members also belong in a group that includes it.
 
 For example, `media` includes `family`, and the function gets the facts about `family`. If it
 returns ACTIVE, the account can be added to `media`. With KEEP_ONLY, the account can stay in `media`
@@ -19,7 +19,7 @@ but is not added. With None, `family` itself does not count, but the groups that
 
 
 class _Path(NamedTuple):
-    """A chain of inclusions from the including group down to the group `last`.
+    """A chain of groups in which each group includes the next, ending with the group `last`.
 
     If `adds` is false, the chain keeps existing members but adds no new members.
     """

@@ -25,7 +25,7 @@ class Inclusions:
         """Read the record of grants of every account, including accounts that get no manifest."""
         self._groups = {name_of(each): each for each in whole.groups}
         self._in_bin = {each.id for each in whole.users if recycle_state(each)}
-        # The keys of both mappings are the uuids of the including groups.
+        # Both mappings are keyed by the uuid of the group that includes other groups.
         self._included_names: dict[str, set[str]] = defaultdict(set)
         self._indirect_members: dict[str, set[str]] = defaultdict(set)
         names = {str(each.id): each.display_name for each in whole.groups}

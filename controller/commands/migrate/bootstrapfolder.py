@@ -110,12 +110,16 @@ class Record:
     def with_names(self, names: Mapping[str, str], declared: Container[str] = ()) -> "Record":
         """Return a copy of the record with normalized field names, such as `email` for `Mail`.
 
-        `names` maps the result of `spelling` to the field name that bootstrap.sh reads. A field
-        that is not in `names`, or that is a custom attribute listed in `declared`, is spelled as
-        lldap spells attribute names.
+        `names` has the field names that bootstrap.sh reads, each under a key in lower case without
+        underscores or spaces, such as `firstname`. A field that matches a key gets that name,
+        unless it is a custom attribute listed in `declared`. Every other field is spelled as lldap
+        spells attribute names.
 
-        If a field appears in two spellings, the spelling that bootstrap.sh reads takes precedence.
-        If neither is that spelling, the first takes precedence. A null gives way to any value.
+        If two fields end up with the same name, the value is chosen by these rules, in order:
+
+        - Any other value wins over null.
+        - The field that was already spelled as bootstrap.sh reads it wins.
+        - The earlier field wins.
         """
         fields: dict[str, object] = {}
         right = names.values()

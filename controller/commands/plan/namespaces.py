@@ -22,7 +22,10 @@ _LldapName = tuple[str, str]
 
 
 class AssumedNamespace:
-    """Checks the namespace that is assumed for manifests without one against the live objects."""
+    """Uses the live objects to check whether a manifest's assumed namespace is plausible.
+
+    A namespace is assumed for every manifest that does not specify one.
+    """
 
     def __init__(
         self, files: Sequence[FileObject], live: Mapping[tuple[str, str], Resource]

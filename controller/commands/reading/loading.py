@@ -70,7 +70,8 @@ class Loaded:
     unapplied: dict[str, Unapplied] = field(default_factory=dict)
     """The files that were read but that Flux or Kustomize may never apply, each with the reason.
 
-    This stays empty if a kustomization may change lldap objects. A build is requested instead.
+    This stays empty if a kustomization may change lldap objects. In that case, a warning asks the
+    user to check the output of the build.
     """
     needs_build: bool = False
     """Whether the findings ask the user to check a Kustomize, Flux or Helm build instead."""

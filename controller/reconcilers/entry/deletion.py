@@ -220,7 +220,10 @@ class EntryDeletion:
             )
 
     def apply(self, resource: Resource, deletion: Deletion) -> None:
-        """Carry out the decision in lldap. For `Action.DELETE`, call `wait_for_turn` first."""
+        """Carry out the decision in lldap.
+
+        For `Action.DELETE`, the caller must call `wait_for_turn` before this method.
+        """
         entry = deletion.entry
         if deletion.action is Action.DELETE:
             self._delete(resource, entry)

@@ -176,10 +176,10 @@ class GroupMembers:
         return changes
 
     def leaves_above(self, resource: Resource, group: Group) -> list[Change]:
-        """Predict the removals from including groups after this LldapGroup is deleted with Retain.
+        """Predict which members other groups lose after this LldapGroup is deleted with Retain.
 
-        An including group with exactMembers can remove this group's members once no object manages
-        this group.
+        No object manages this group after the deletion. A group that includes this group and has
+        exactMembers can then remove the members that came from this group.
         """
         view = replace(self.cache_view().of(resource, group), retaining=True)
         mirror, above = view.mirror, view.cache.groups_above([name_of(group)])
@@ -189,8 +189,8 @@ class GroupMembers:
         plans = (plan_access(view, user, [group]) for user in users)
         changes = [each for plan in plans for each in later_leaves(plan)]
         if changes:
-            # Refresh this prediction with a timer, because an edit of an including LldapGroup does
-            # not enqueue the groups that it includes.
+            # Refresh this prediction with a timer, because editing an LldapGroup does not enqueue
+            # the groups that it includes.
             self.queues.set_timer(resource, PATIENCE_SECONDS)
         return changes
 

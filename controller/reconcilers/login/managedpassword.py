@@ -65,9 +65,9 @@ class ManagedPasswords:
             if is_drift and not (facts.has_dates and facts.has_date(facts.stored.date)):
                 ctx.drift.undid(UndoneType.PASSWORD_SET)
         if was_waiting and ctx.user.email != ctx.spec.email:
-            # An adopted account may still have its previous holder's e-mail address, so that person
-            # could use "Forgot password". Do not record the new password yet, because that would
-            # let the account join groups.
+            # Do not record the new password yet, because recording it allows the account to join
+            # groups. An adopted account may still have its previous holder's e-mail address. That
+            # person could take the account back with "Forgot password" and gain those groups.
             return None
         record = read_record(ctx.user)
         if was_waiting or record is not None:

@@ -149,9 +149,10 @@ class MembershipReconciler:
         account = view.account(user)
         keeps_own_groups = account.disabled and is_protected(view, account)
         if keeps_own_groups and not decide_one(view, account, group).grants:
-            # The account is disabled, but its LldapUser may not lock it out. Such an account leaves
-            # only the groups for which it has a grant. Keep the user and group out of the status,
-            # because a later reconcile would take them as evidence of a grant and remove the user.
+            # The account is disabled, but it is protected from a lock-out. It is removed only from
+            # groups for which it has a grant, and it has no grant for this group. Do not write the
+            # user and group to the status. A later reconcile would infer a grant from that status
+            # and remove the user from the group.
             return _verified(view, resource, None)
         record_who_added(view, resource, user, group)
         return _verified(view, resource, Edge.between(user, group))

@@ -312,7 +312,9 @@ def test_decide_joins_keeps_or_leaves_group_according_to_explicit_membership(
         team=group(name="team", is_member=True, owner=EXACT),
     ),
 )
-def test_decide_joins_keeps_or_leaves_group_according_to_include_groups(account, facts, outcome):
+def test_include_groups_determines_whether_account_is_added_kept_or_removed(
+    account, facts, outcome
+):
     assert outcome_of(account, facts) == outcome
 
 

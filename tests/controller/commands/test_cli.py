@@ -169,7 +169,7 @@ def test_command_help_fits_40_lines_and_has_two_valid_examples(command):
     assert [_parser().parse_args(each.split()).command for each in examples] == [command] * 2
 
 
-def test_parser_accepts_setting_flags_hidden_from_help():
+def test_parser_accepts_configuration_flag_that_help_does_not_list():
     assert _parser().parse_args(["purge", "--user=a", "--workers=3"]).workers == "3"
 
 

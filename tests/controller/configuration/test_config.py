@@ -131,7 +131,7 @@ def test_config_error_lists_every_invalid_variable_by_name():
     assert "Always, IfUnprivileged, Never" in found["LLDAP_ADOPTION"]
 
 
-def test_config_error_omits_variables_whose_default_derives_from_invalid_variable():
+def test_config_error_lists_only_invalid_variables_and_not_defaults_derived_from_them():
     assert list(mistakes(POD_NAMESPACE="Not a name", LLDAP_INSTANCE="x_y")) == [
         "LLDAP_INSTANCE",
         "POD_NAMESPACE",

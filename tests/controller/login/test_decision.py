@@ -242,7 +242,7 @@ def test_decide_lock_locks_out_disabled_account_and_unlocks_enabled_account(give
 
 
 @pytest.mark.parametrize("stage", [Stage.FIRST, Stage.OWN, Stage.UNKNOWN])
-def test_advance_refuses_first_password_when_existing_password_may_be_in_use(stage):
+def test_send_first_transition_is_refused_when_account_may_already_have_a_password(stage):
     with pytest.raises(ValueError, match="cannot follow"):
         advance(PasswordRecord(stage), Transition.SEND_FIRST)
 

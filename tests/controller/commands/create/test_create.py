@@ -188,7 +188,7 @@ def test_application_created_offline_gets_readonly_group_after_create_is_repeate
     assert readers(admin) == {"svc-gate"}
 
 
-def test_adopt_advises_original_namespace_and_password_policy_for_former_application(admin):
+def test_adopt_advises_original_namespace_and_password_policy_for_retained_service_account(admin):
     admin.create("application gate -n auth")
     admin.apply()
     password = admin.run("password svc-gate").out

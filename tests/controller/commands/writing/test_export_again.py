@@ -147,7 +147,7 @@ def test_export_adds_namespace_of_existing_user_file_to_allowed_namespaces_of_gr
     assert yaml.safe_load(devs.read_text())["spec"]["allowedNamespaces"] == ["auth", "data"]
 
 
-def test_groups_in_users_does_not_make_expiring_membership_permanent(export, tmp_path):
+def test_export_with_groups_in_users_flag_leaves_expiring_membership_unchanged(export, tmp_path):
     export()
     with (tmp_path / "people/memberships/ida--devs.yaml").open("a") as file:
         file.write("  expiresAt: 2099-01-01\n")

@@ -51,7 +51,7 @@ def test_group_rename_locks_group_id_and_both_names(monkeypatch):
     assert waits.locks == [(("group", number), ("groupname", "blue"), ("groupname", "red"))]
 
 
-def test_group_returns_to_first_lldapgroup_when_its_new_owner_is_being_deleted(monkeypatch):
+def test_group_handed_to_lldapgroup_that_is_being_deleted_returns_to_previous_owner(monkeypatch):
     """This race occurs when a deleted LldapGroup hands its group to a successor being deleted."""
     bed = Bed()
     bed.group("Team")

@@ -141,7 +141,7 @@ def test_built_in_annotation_on_ordinary_group_is_ignored():
     assert not Directory(bed).has_group("Team")
 
 
-def test_existing_object_with_reserved_name_becomes_built_in_group_object():
+def test_existing_lldapgroup_named_after_admin_group_is_rewritten_to_show_that_group():
     bed = Bed()
     group_named(bed, ADMIN, "Team", VIRTUAL)
     bed.settle()

@@ -49,7 +49,7 @@ def test_lock_outs_delayed_by_lldap_outage_are_counted_as_pending(bed):
     assert count_pending_lock_outs(bed.operator.reconcilers.cache_view()) == 0
 
 
-def test_following_advice_of_restored_event_frees_username_of_adopted_account(bed):
+def test_steps_in_restored_warning_free_username_of_adopted_account(bed):
     Directory(bed).make_user("ann")
     Directory(bed).make_group("payroll", "ann")
     bed.user("ann", deletionPolicy="Delete")

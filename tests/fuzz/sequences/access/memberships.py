@@ -231,7 +231,7 @@ class MembershipRules(State):
                 self._inclusions.add((user, group, other))
 
     def _includes(self, user, group, other, *, may_wait=False):
-        """Return whether being in `other` makes the user a member of the including `group`."""
+        """Return whether the user belongs in `group` because `group` includes `other`."""
         obj = self.objects[group]
         consents = other not in BUILT_IN or self._takes_namespace_of(other, group)
         if self.owner(other) and not self.allows(group, other):

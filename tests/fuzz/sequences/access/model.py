@@ -390,8 +390,8 @@ class Model(MembershipRules, RecycleBinRules):
             if user in leavers and group in including and is_open:
                 (why.add if self.either(f"{user} stayed in {group}") else why.discard)(INCLUDED)
         for user, group in sorted(self._members):
-            # When an included group loses its LldapGroup, its members stay in the including group.
-            # A user who left the including group before that deletion does not stay.
+            # Suppose that group A includes group B. When B's LldapGroup is deleted, B's members
+            # stay in A. A user who left A before that deletion does not stay.
             obj, why = self.acting(group), self.reasons[user, group]
             below = set(going) & set(obj.spec.get("includeGroups") or ()) if obj else ()
             races = not why and any(self.reasons[user, each] for each in below)
