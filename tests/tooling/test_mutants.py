@@ -33,10 +33,10 @@ from module import drain, spare, two
 
 two()
 
-def test_two():
+def test_two_returns_the_number_two():
     assert two() == 2
 
-def test_drain():
+def test_drain_terminates_for_list_with_one_item():
     drain([1])
 
 def test_that_passes_only_once():

@@ -11,11 +11,11 @@ from tests.support.skips import ALLOWED, NO_SKIP_VARIABLE
 SUITE = f"""
 import pytest
 
-def test_kubectl():
+def test_that_skips_because_kubectl_is_missing():
     pytest.skip({NO_KUBECTL!r})
 
 @pytest.mark.skip(reason="later")
-def test_later():
+def test_that_skips_for_an_unlisted_reason():
     raise AssertionError
 
 @pytest.mark.xfail(strict=True)
