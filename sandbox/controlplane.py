@@ -90,7 +90,7 @@ def _new_user(name: str, *groups: str) -> User:
 
 
 def _documents(file: Path) -> list[dict[str, Any]]:
-    return [d for d in yaml.safe_load_all(file.read_text()) if d]
+    return [d for d in yaml.load_all(file.read_text(), yaml.CSafeLoader) if d]
 
 
 def free_ports(count: int) -> list[int]:

@@ -10,7 +10,7 @@ from functools import cache
 from sandbox.apiserver import cel
 from sandbox.apiserver.authorization import Attributes, Authorizer, User
 from sandbox.apiserver.errors import StatusError, quote
-from sandbox.apiserver.objects import Object, Value
+from sandbox.apiserver.objects import Object, Value, with_metadata
 from sandbox.apiserver.resources import Resource
 from sandbox.apiserver.store import Store
 
@@ -130,11 +130,20 @@ def _expression(text: str) -> cel.Expression:
 
 def _variables(admission: Admission) -> dict[str, Value]:
     return {
-        "object": cel.without_nulls(admission.new),
-        "oldObject": cel.without_nulls(admission.old),
+        "object": _for_policy(admission.new),
+        "oldObject": _for_policy(admission.old),
         "request": admission.request(),
         "authorizer": {},
     }
+
+
+def _for_policy(obj: Object | None) -> Value:
+    """Return the object without its null fields and without `metadata.managedFields`.
+
+    Unlike kube-apiserver, the sandbox hides managedFields from policies. They are the largest part
+    of an object, converting them for CEL is slow, and no policy in deploy/ reads them.
+    """
+    return obj and cel.without_nulls(with_metadata(obj, managedFields=None))
 
 
 def _matches(spec: Object, admission: Admission) -> bool:

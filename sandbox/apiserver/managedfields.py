@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
+from functools import lru_cache
 from typing import NamedTuple
 
 import orjson
@@ -87,11 +88,22 @@ def decode(entries: Value) -> Managed:
                 entry["apiVersion"],
                 entry.get("subresource", ""),
             )
-            fields = frozenset(from_fields_v1(entry.get("fieldsV1") or {}))
+            fields = _decode_fields(orjson.dumps(entry.get("fieldsV1") or {}))
         except (KeyError, TypeError, AttributeError):
             return {}
         managed[manager] = Owned(fields, entry.get("time"))
     return managed
+
+
+# Most objects of a kind have the same few sets of fields, so both conversions are cached.
+@lru_cache(maxsize=1024)
+def _decode_fields(tree: bytes) -> FieldSet:
+    return frozenset(from_fields_v1(orjson.loads(tree)))
+
+
+@lru_cache(maxsize=1024)
+def _encode_fields(fields: FieldSet) -> bytes:
+    return orjson.dumps(to_fields_v1(fields))
 
 
 def encode(managed: Managed) -> list[Object]:
@@ -109,7 +121,7 @@ def _entry(manager: Manager, owned: Owned) -> Object:
         "apiVersion": manager.api_version,
         "time": owned.time,
         "fieldsType": "FieldsV1",
-        "fieldsV1": to_fields_v1(owned.fields),
+        "fieldsV1": orjson.loads(_encode_fields(owned.fields)),
         "subresource": manager.subresource,
     }
     return {key: value for key, value in entry.items() if value is not None and value != ""}
@@ -211,7 +223,7 @@ class FieldManager:
         def fields(obj: Object | None) -> FieldSet:
             return with_named_fields(root, field_set(root, obj or {}))
 
-        if not last:
+        if last <= managed[self.manager].fields:
             return merged
         sent_before = with_named_fields(root, last)
         # Treat NEVER_OWNED fields such as the name as owned, so that `metadata` is not pruned.

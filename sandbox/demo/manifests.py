@@ -43,7 +43,9 @@ class DemoError(Exception):
 def documents(folder: Path) -> Iterator[Document]:
     """Yield the documents of a folder's YAML files, sorted by file name."""
     for file in sorted(folder.glob("*.yaml")):
-        yield from (document for document in yaml.safe_load_all(file.read_text()) if document)
+        yield from (
+            document for document in yaml.load_all(file.read_text(), yaml.CSafeLoader) if document
+        )
 
 
 def roles() -> Iterator[Document]:

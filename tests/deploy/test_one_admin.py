@@ -11,6 +11,7 @@ from tests.deploy.manifests import comparable, settings_of
 from tests.deploy.rights import asked, config, granted
 from tests.support.docpages import ROOT, saved_file, standby_edits
 from tests.support.docsetups import ONE_ADMIN, reconciler_settings
+from tests.support.fastyaml import parse_manifests
 from tests.support.helm import HelmError, render
 from tests.support.kustomize import build, one, overlay
 
@@ -51,7 +52,7 @@ def test_documented_helm_kustomize_and_raw_installs_produce_equal_objects(tmp_pa
         kustomization |= yaml.safe_load(for_kustomize)
         edited = edited.replace("replicas: 1", for_raw)
     built = overlay(tmp_path, json.dumps(kustomization).replace("../deploy", "DEPLOY"))
-    raw = list(yaml.safe_load_all(edited))
+    raw = parse_manifests(edited)
     assert one(raw, "Deployment")["spec"]["replicas"] == replicas
     assert settings_of(raw).items() > {**ONE_ADMIN, "LLDAP_CLUSTER_ID": "home"}.items()
     assert comparable(raw) == comparable(built)
@@ -68,7 +69,7 @@ def test_raw_manifest_has_each_value_to_edit_once_within_twenty_lines():
 
 
 def test_installers_set_no_default_cluster_id_and_chart_rejects_conflicting_ids():
-    plain = list(yaml.safe_load_all(RAW.with_name("install.yaml").read_text()))
+    plain = parse_manifests(RAW.with_name("install.yaml").read_text())
     for manifests in (plain, build("setups/one-admin"), render(setup="one-admin")):
         assert "LLDAP_CLUSTER_ID" not in settings_of(manifests)
     pinned = {"LLDAP_CLUSTER_ID": "attic"}

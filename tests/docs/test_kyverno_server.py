@@ -19,6 +19,7 @@ from tests.support.envtest import (
     real_plane_of_its_own,
     wait_until,
 )
+from tests.support.fastyaml import parse_manifests
 from tests.support.policies import grant
 
 pytestmark = [pytest.mark.envtest, pytest.mark.slow]
@@ -53,7 +54,7 @@ def admin(server):
 
 @pytest.mark.parametrize("path", MANIFESTS, ids=lambda path: path.stem)
 def test_kyverno_and_external_secrets_examples_pass_strict_schema_validation(path, admin):
-    for document in yaml.safe_load_all(path.read_text()):
+    for document in parse_manifests(path.read_text()):
         at = f"/apis/{document['apiVersion']}/{PLACES[document['kind']]}"
         answer = admin.call("POST", at, document, dryRun="All", fieldValidation="Strict")
         assert answer.status == 201, answer.body

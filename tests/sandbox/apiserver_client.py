@@ -5,11 +5,11 @@ from pathlib import Path
 from urllib.parse import parse_qsl, unquote, urlsplit
 
 import orjson
-import yaml
 
 from sandbox.apiserver.app import ApiServer
 from sandbox.apiserver.messages import Request
 from tests.support.clock import FakeClock
+from tests.support.fastyaml import parse_manifests
 
 ROOT = Path(__file__).parent.parent.parent
 GROUP = "lldap-operator.lukidoescode.com"
@@ -32,7 +32,7 @@ class Client:
     def install(self):
         """Create the operator's CRDs from deploy/crds."""
         for file in sorted((ROOT / "deploy" / "crds").glob("*.yaml")):
-            for document in yaml.safe_load_all(file.read_text()):
+            for document in parse_manifests(file.read_text()):
                 self.ok("POST", CRDS, document)
 
     def call(self, method, target, body=None, **headers):

@@ -19,8 +19,6 @@ import os
 import random
 from pathlib import Path
 
-import yaml
-
 from controller.api import KINDS
 from controller.configuration.settings import Settings
 from controller.operator import Dependencies, Operator
@@ -36,6 +34,7 @@ from sandbox.lldap.opaque import cheap_stretching
 from sandbox.lldap.server import Lldap
 from sandbox.lldap.transport import InProcessTransport as LldapTransport
 from tests.support.clock import FakeClock
+from tests.support.fastyaml import parse_manifests
 from tests.support.kubectl import Kubectl
 from tests.support.lldap_session import ADMIN_PASSWORD, simple_login
 from tests.support.permissions import policies, roles, sandbox_access
@@ -51,14 +50,14 @@ CHECK = ("user", "group")
 
 
 @functools.cache
-def _definitions():
+def definitions():
     """Return the CRDs in deploy/crds. The result is cached, so callers must not modify it."""
     documents = [
         document
         for path in sorted((ROOT / "deploy/crds").glob("*.yaml"))
-        for document in yaml.load_all(path.read_text(), Loader=yaml.CSafeLoader)
+        for document in parse_manifests(path.read_text())
     ]
-    return [each for each in documents if each and each["kind"] == "CustomResourceDefinition"]
+    return [each for each in documents if each["kind"] == "CustomResourceDefinition"]
 
 
 class RecordedEvents(EventRecorder):
@@ -130,7 +129,7 @@ class Bed(Kubectl):
 
     def install_definitions(self):
         """Install the CRDs, and advance the clock until the API server serves them."""
-        for document in _definitions():
+        for document in definitions():
             self.admin.post("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", document)
         self.clock.advance(5)
         self.api.step()

@@ -9,10 +9,10 @@ from pathlib import Path
 
 import orjson
 import pytest
-import yaml
 
 from sandbox.controlplane import ASSETS_VARIABLE, ControlPlane, User
 from tests.support.envtest import admin_of
+from tests.support.fastyaml import parse_manifests
 from tests.support.kustomize import DEPLOY, KUBECTL, NO_KUBECTL
 
 SECONDS = 60.0
@@ -192,4 +192,4 @@ def namespace_controller(cluster):
 
 def documents(file):
     """Return the non-empty YAML documents in a file."""
-    return [each for each in yaml.safe_load_all(file.read_text()) if each]
+    return parse_manifests(file.read_text())

@@ -7,6 +7,7 @@ import pytest
 import yaml
 
 from hack.tools.helm import find
+from tests.support.fastyaml import parse_manifests
 from tests.support.kustomize import DEPLOY
 
 CHART = DEPLOY / "chart"
@@ -52,4 +53,4 @@ def render(release="lldap-operator", namespace="lldap-operator", chart=CHART, **
     """Render the chart with `helm template`, and return the manifests."""
     flags = (f"--namespace={namespace}", "--kube-version=1.30.0")
     text = helm("template", release, chart, *flags, values=values)
-    return [each for each in yaml.safe_load_all(text) if each]
+    return parse_manifests(text)

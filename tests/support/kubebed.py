@@ -5,7 +5,6 @@ import random
 from pathlib import Path
 
 import orjson
-import yaml
 
 from controller.api import API_VERSION, LLDAP_USER
 from controller.kubernetes.client import Kube
@@ -15,6 +14,7 @@ from informers import RawResponse, RestClient
 from sandbox.apiserver.app import ApiServer
 from sandbox.apiserver.transport import InProcessTransport
 from tests.support.clock import FakeClock
+from tests.support.fastyaml import parse_manifests
 
 ROOT = Path(__file__).parents[2]
 FINALIZER = LLDAP_USER.finalizer
@@ -23,8 +23,8 @@ FINALIZER = LLDAP_USER.finalizer
 @functools.cache
 def _definition():
     for path in (ROOT / "deploy/crds").glob("*.yaml"):
-        for document in yaml.safe_load_all(path.read_text()):
-            if document and document["metadata"]["name"] == LLDAP_USER.crd_name:
+        for document in parse_manifests(path.read_text()):
+            if document["metadata"]["name"] == LLDAP_USER.crd_name:
                 return document
     raise AssertionError("deploy/crds lacks the users")
 

@@ -8,6 +8,8 @@ from pathlib import Path
 import pytest
 import yaml
 
+from tests.support.fastyaml import parse_manifests
+
 ROOT = Path(__file__).parents[2]
 DEPLOY = ROOT / "deploy"
 
@@ -39,7 +41,7 @@ FOLDERS = sorted(
 
 def build(folder):
     """Return the manifests that kustomize builds from a folder. Skip the test without kubectl."""
-    return [dict(each) for each in yaml.safe_load_all(_built(DEPLOY / folder)) if each]
+    return parse_manifests(_built(DEPLOY / folder))
 
 
 @functools.cache

@@ -5,11 +5,11 @@ from dataclasses import dataclass
 from typing import Any
 
 import pytest
-import yaml
 
 from controller.api import BUILT_IN_ANNOTATION, INSTANCE_LABEL, LLDAP_USER
 from sandbox.controlplane import INSTALLABLE, ControlPlane
 from tests.support.envtest import ROOT, Api, Key, admin_of, manifest, new_namespace, wait_until
+from tests.support.fastyaml import parse_manifests
 from tests.support.sandboxplane import ROLES, SandboxPlane
 
 FOLDER = ROOT / "deploy" / "policies"
@@ -21,9 +21,7 @@ SPEC = {"username": "alice", "email": "alice@example.org", "passwordPolicy": "Ig
 
 
 def documents():
-    return [
-        d for file in sorted(FOLDER.glob("*.yaml")) for d in yaml.safe_load_all(file.read_text())
-    ]
+    return [d for file in sorted(FOLDER.glob("*.yaml")) for d in parse_manifests(file.read_text())]
 
 
 @dataclass(frozen=True)

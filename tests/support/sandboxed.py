@@ -3,8 +3,6 @@
 import random
 from contextlib import contextmanager
 
-import yaml
-
 from controller.api import GROUP, VERSION
 from controller.process.clock import SystemClock
 from informers import RestClient, StatusError
@@ -12,9 +10,9 @@ from sandbox.apiserver.app import ApiServer
 from sandbox.apiserver.authorization import ADMIN, MASTERS, Authenticator, User
 from sandbox.apiserver.http import ApiServerHttp
 from sandbox.apiserver.transport import InProcessTransport
+from tests.support.bed import definitions
 from tests.support.envtest import wait_until
 from tests.support.kubectl import PLURALS, Kubectl
-from tests.support.kustomize import DEPLOY
 
 DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 
@@ -39,8 +37,8 @@ class Sandbox(Kubectl):
         self.admin = RestClient(InProcessTransport(self.api, user="admin"), call_seconds=5.0)
         for name in ("lldap-operator", "team-a"):
             self.admin.post("/api/v1/namespaces", {"metadata": {"name": name}})
-        for file in sorted((DEPLOY / "crds").glob("*.yaml")):
-            self.admin.post(DEFINITIONS, yaml.safe_load(file.read_text()))
+        for definition in definitions():
+            self.admin.post(DEFINITIONS, definition)
 
     def let_in(self, token, name):
         """Accept `token` from now on as the cluster administrator `name`."""

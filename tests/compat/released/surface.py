@@ -15,7 +15,8 @@ from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 
 import requests
-import yaml
+
+from tests.support.fastyaml import parse_manifests
 
 API = "/apis/lldap-operator.lukidoescode.com"
 ROUTES = {
@@ -67,7 +68,7 @@ def manifests():
         if file.parent.name == "templates":  # Helm templates are not valid YAML until rendered.
             continue
         yield str(file)
-        for document in yaml.safe_load_all(file.read_text()):
+        for document in parse_manifests(file.read_text()):
             kind = document.get("kind") if isinstance(document, dict) else None
             if kind == "CustomResourceDefinition":
                 yield from _crd(document["spec"])

@@ -13,6 +13,7 @@ from controller.commands.cluster.installers import (
 )
 from controller.commands.plugin.discovery import find_operator
 from tests.controller.commands.plugin.installs import Cluster
+from tests.support.fastyaml import parse_manifests
 from tests.support.helm import render
 from tests.support.kustomize import DEPLOY, build
 
@@ -48,13 +49,13 @@ def test_every_helm_value_named_in_advice_exists_in_chart():
 )
 def test_how_to_set_gives_different_advice_for_kustomize_and_raw_manifest(path):
     is_raw = path.endswith(".yaml")
-    found = operator_in(yaml.safe_load_all((DEPLOY / path).read_text()) if is_raw else build(path))
+    found = operator_in(parse_manifests((DEPLOY / path).read_text()) if is_raw else build(path))
     line = '`LLDAP_CLUSTER_ID: "a"` into the' if is_raw else "`- LLDAP_CLUSTER_ID=a` under"
     assert line in how_to_set(found.deployment, LLDAP_CLUSTER_ID="a")
 
 
 def test_secret_permission_advice_names_generated_passwords_yaml_for_raw_install():
-    found = operator_in(yaml.safe_load_all((DEPLOY / "install.yaml").read_text()))
+    found = operator_in(parse_manifests((DEPLOY / "install.yaml").read_text()))
     advice = how_to_allow_secrets(found.deployment)
     assert "`kubectl apply --server-side -f deploy/generated-passwords.yaml`" in advice
     assert "one-admin" not in advice

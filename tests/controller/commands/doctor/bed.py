@@ -2,8 +2,6 @@
 
 import random
 
-import yaml
-
 from controller.api import GROUP
 from controller.process.clock import SystemClock
 from sandbox.apiserver.app import ApiServer
@@ -11,6 +9,7 @@ from sandbox.apiserver.authorization import Authorizer, Rule, User
 from tests.support.bed import HASH_KEY_FILE
 from tests.support.commandline import run_cli
 from tests.support.envtest import ROOT
+from tests.support.fastyaml import parse_manifests
 from tests.support.live import ADMIN_PASSWORD, new_lldap
 from tests.support.sandboxed import Sandbox
 
@@ -27,7 +26,7 @@ RIGHTS = {
 
 def install_policies(admin):
     for file in sorted((ROOT / "deploy/policies").glob("*.yaml")):
-        for document in yaml.safe_load_all(file.read_text()):
+        for document in parse_manifests(file.read_text()):
             plural = f"{document['kind'].lower()}s".replace("policys", "policies")
             admin.post(f"{ADMISSION}/{plural}", document)
 
