@@ -23,6 +23,7 @@ os.environ["KUBECONFIG"] = "/nonexistent/kubeconfig"
 
 pytest_plugins = [
     "tests.support.network",
+    "tests.support.samples",
     "tests.support.skips",
     "tests.support.stages",
     "tests.support.envtest",

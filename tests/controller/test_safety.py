@@ -341,13 +341,13 @@ CELLS = [
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("kind", "namespace", "adoption", "status"), CELLS)
+@pytest.mark.sampled(every=2)
 def test_hostile_field_values_do_not_change_lldap_entries_of_other_owners(
     kind, namespace, adoption, status
 ):
     tenant = Tenant(adoption, namespace, status=status)
     attempts = [(field, value) for field, values in ATTEMPTS[kind].items() for value in values]
-    # The attempts are divided among the nine parameter combinations of a kind, so each hostile spec
-    # value is tried in at least one combination.
+    # Without ALL_CASES, the attempts are divided among the nine parameter combinations of a kind.
     turn = NAMESPACES.index(namespace) * len(WAYS) + WAYS.index((adoption, status))
     for field, value in sample(attempts, every=len(NAMESPACES) * len(WAYS), first=turn):
         if status or not field.startswith("status."):
@@ -360,6 +360,7 @@ def test_hostile_field_values_do_not_change_lldap_entries_of_other_owners(
 @pytest.mark.slow
 @pytest.mark.parametrize("status", [False, True])
 @pytest.mark.parametrize("namespace", NAMESPACES)
+@pytest.mark.sampled(every=2)
 def test_hostile_attribute_schema_does_not_change_attributes_of_other_owners(namespace, status):
     kind = "LldapAttributeSchema"
     tenant = Tenant(Adoption.IF_UNPRIVILEGED, namespace, status=status)
@@ -372,6 +373,7 @@ def test_hostile_attribute_schema_does_not_change_attributes_of_other_owners(nam
 @pytest.mark.slow
 @pytest.mark.parametrize("status", [False, True])
 @pytest.mark.parametrize("kind", AIMED_ACCESS)
+@pytest.mark.sampled(every=2)
 def test_hostile_spec_does_not_change_access_of_other_tenants_in_shared_group(kind, status):
     tenant = Tenant(Adoption.IF_UNPRIVILEGED, TENANT, status=status)
     tenant.bed.group("victims", VICTIMS, allowedNamespaces=[TENANT])

@@ -31,6 +31,7 @@ def all_blocks():
 @pytest.mark.slow
 @pytest.mark.skipif(not KUBECTL, reason=NO_KUBECTL)
 @pytest.mark.parametrize("page", HERE, ids=lambda page: str(page.relative_to(ROOT)))
+@pytest.mark.sampled(every=4)
 def test_commands_and_manifests_of_each_page_run_successfully_in_order(page, tmp_path):
     with walk(tmp_path, setup=setup_of(page)) as started:
         reader = Reader(started.bed, started.shell)

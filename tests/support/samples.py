@@ -1,10 +1,40 @@
-"""Samples large tables of test cases. `make test` runs a sample, and `.ci/run` runs all cases."""
+"""A pytest plugin that lets `make test` run only a sample of the expensive test cases.
+
+`@pytest.mark.sampled(every=4)` keeps a quarter of the cases of a parametrised test. All cases run
+if ALL_CASES is set, as in `.ci/run`, or if the command line selects tests by path or with `-k`.
+"""
 
 import os
+import zlib
+from collections import defaultdict
+
+import pytest
 
 ALL_CASES = bool(os.environ.get("ALL_CASES"))
 
 
 def sample(cases, *, every, first=0):
-    """Return one case out of each `every` cases, or all cases if ALL_CASES is set."""
+    """Return one case out of each `every` cases, or all cases if ALL_CASES is set.
+
+    Use this function for a table that a single test loops over.
+    """
     return list(cases) if ALL_CASES else list(cases)[first % every :: every]
+
+
+# Run before other plugins deselect tests, so that each CI stage draws from the same sample.
+@pytest.hookimpl(tryfirst=True)
+def pytest_collection_modifyitems(config, items):
+    if ALL_CASES or config.getoption("keyword") or config.args != config.getini("testpaths"):
+        return
+    cases_by_test = defaultdict(list)
+    for item in items:
+        if mark := item.get_closest_marker("sampled"):
+            cases_by_test[item.function, mark.kwargs["every"]].append(item)
+    left_out = set()
+    for (_, every), cases in cases_by_test.items():
+        # Shuffle the cases in the same way in every run. In their own order, a fixed step could
+        # always pick the same value of one parameter.
+        cases.sort(key=lambda case: zlib.crc32(case.name.encode()))
+        left_out |= set(cases) - set(cases[::every])
+    config.hook.pytest_deselected(items=list(left_out))
+    items[:] = [item for item in items if item not in left_out]

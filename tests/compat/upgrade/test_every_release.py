@@ -54,6 +54,7 @@ def assert_all_work(bed, features):
 
 
 @pytest.mark.parametrize(("version", "last"), CASES)
+@pytest.mark.sampled(every=6)
 def test_data_stored_by_earlier_release_survives_upgrade_and_rollback(running, version, last):
     bed, features = stored_by(running, version), features_of(version)
     old_rules = features[-1].rules

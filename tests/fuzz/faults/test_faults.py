@@ -10,6 +10,7 @@ from tests.fuzz.faults.campaign import KEPT, Campaign
 from tests.fuzz.faults.plan import Fault, Plan
 from tests.fuzz.faults.run import Prepared, run
 from tests.fuzz.faults.workloads import REGISTRY
+from tests.support.samples import sample
 
 ROOT = Path(__file__).parents[3]
 # The sample takes every 499th plan. Fault types repeat in a fixed order, so a step that is not a
@@ -21,7 +22,7 @@ EVERY = 499
 @pytest.mark.timeout(1500)
 def test_sampled_fault_plans_reach_same_end_state_as_runs_without_faults():
     command = [sys.executable, "-m", "tests.fuzz.faults", "--every", str(EVERY), "--jobs", "1"]
-    command += ["--workloads", *sorted(REGISTRY)[::4]]
+    command += ["--workloads", *sample(sorted(REGISTRY)[::4], every=4)]
     ran = subprocess.run(
         command, check=False, cwd=ROOT, capture_output=True, text=True, timeout=1490
     )
@@ -30,6 +31,7 @@ def test_sampled_fault_plans_reach_same_end_state_as_runs_without_faults():
 
 @pytest.mark.slow
 @pytest.mark.parametrize("path", sorted(KEPT.glob("*.json")), ids=lambda path: path.stem)
+@pytest.mark.sampled(every=6)
 def test_saved_regression_plan_passes(path):
     outcome = run(Plan.load(path))
     assert outcome.good, outcome.report()

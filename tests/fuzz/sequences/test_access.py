@@ -11,11 +11,12 @@ import yaml
 from tests.fuzz.sequences.access.comparison import Comparison, compare, report
 from tests.fuzz.sequences.access.histories import DEFAULTS, History, random_history
 from tests.fuzz.sequences.objects import MANY, no_timeout_if_many
+from tests.support.samples import ALL_CASES
 
 pytestmark = no_timeout_if_many
 
 FIRST = int(os.environ.get("SEED") or 0)
-NUMBERS = range(FIRST, FIRST + (MANY or 20))
+NUMBERS = range(FIRST, FIRST + (MANY or (20 if ALL_CASES else 5)))
 BATCH = 100
 WITHOUT = os.environ.get("WITHOUT", "").split()
 REGRESSIONS = yaml.safe_load((Path(__file__).parent / "access/regressions.yaml").read_text())
@@ -91,6 +92,7 @@ def regression(name):
 
 
 @pytest.mark.parametrize("name", [regression(name) for name in REGRESSIONS])
+@pytest.mark.sampled(every=4)
 def test_operator_matches_access_model_on_saved_regression_sequences(name):
     history = History.of(REGRESSIONS[name])
     wrong, comparison = compare(history)

@@ -348,11 +348,13 @@ def foreseen(said):
 
 
 @pytest.mark.parametrize("seed", sorted({*range(FIRST, FIRST + DAYS), *REGRESSIONS}))
+@pytest.mark.sampled(every=6)
 def test_invariants_hold_during_random_git_commits_and_web_ui_edits(seed):
     Day(seed).play(Day.ORDINARY)
 
 
 @pytest.mark.parametrize("seed", range(FIRST, FIRST + DAYS // 2))
+@pytest.mark.sampled(every=6)
 def test_invariants_hold_during_random_edits_with_cluster_loss_or_full_prune(seed):
     Day(seed).play((*Day.ORDINARY, Day.disable_without_commit, *Day.DISASTERS))
 
