@@ -2222,7 +2222,7 @@ spec:
     spec:
       containers:
       - name: operator
-        image: lldap-operator:0.7.0
+        image: lldap-operator:0.8.0
         imagePullPolicy: IfNotPresent
         args:
         - run

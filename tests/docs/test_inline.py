@@ -53,5 +53,5 @@ def test_inline_operator_and_plugin_commands_are_accepted_by_cli_parser(command)
 
 
 def test_inline_docker_run_command_passes_only_the_version_flag():
-    inside = [each.partition("0.7.0 ")[2] for each in commands("docker") if " run " in each]
+    inside = [each.partition("0.8.0 ")[2] for each in commands("docker") if " run " in each]
     assert inside == ["--version"]
