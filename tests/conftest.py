@@ -21,6 +21,10 @@ settings.load_profile(os.environ.get("HYPOTHESIS_PROFILE", "default"))
 # missing file, so that tests never reach the developer's own cluster.
 os.environ["KUBECONFIG"] = "/nonexistent/kubeconfig"
 
+# Let kube-apiserver and etcd collect garbage less often. That saves about a tenth of their CPU
+# time, and costs about 150 MiB of memory for each API server.
+os.environ.setdefault("GOGC", "400")
+
 pytest_plugins = [
     "tests.support.network",
     "tests.support.samples",
