@@ -1,5 +1,6 @@
 """Runs an operator process with the permissions of an installed service account."""
 
+from tests.support.envtest import START_SECONDS, wait_until
 from tests.support.live import Replica, new_lldap, running
 
 HOME, SECOND = "lldap-operator", "lldap-operator-team"
@@ -17,6 +18,8 @@ def serve(stack, cluster, account, folder, **environ):
     cluster.released_lease(namespace, f"lldap-operator-{whole.get('LLDAP_INSTANCE', 'default')}")
     replica = Replica("operator", folder, whole)
     stack.enter_context(running(replica))
+    # Wait for the process to start, so that its start does not count towards a test's time limits.
+    wait_until(lambda: replica.probe("/healthz") or not replica.running, "a start", START_SECONDS)
     return replica, lldap
 
 

@@ -64,6 +64,7 @@ def test_operator_keeps_reconciling_after_service_account_token_and_ca_rotate(tm
         }
         replica = Replica("rotation", tmp_path / "operator", environ, in_cluster(account))
         with running(replica):
+            replica.wait_working()
             sandbox.user("alice")
             sandbox.wait("alice")
 

@@ -16,7 +16,7 @@ from tests.support.cluster import namespace_controller
 from tests.support.docsetups import ONE_ADMIN
 from tests.support.docshell import POD_SETTINGS, Shell
 from tests.support.docwalk import Walk
-from tests.support.envtest import wait_until
+from tests.support.envtest import START_SECONDS, wait_until
 from tests.support.live import LiveLldap, Replica
 
 HOME = "lldap-operator"
@@ -95,7 +95,7 @@ class Nodes:
         self._stack.callback(replica.kill)
         replica.start()
         replica.wait_ready()
-        wait_until(lambda: "working" in replica.text(), "the operator works", 40.0)
+        wait_until(lambda: "working" in replica.text(), "the operator works", START_SECONDS)
         self._replica = replica
         self._show_pod(api)
 

@@ -174,7 +174,7 @@ class Replica:
         wait_until(lambda: self.probe("/readyz") == 200 or not self.running, "readiness", seconds)
         assert self.running, self.text()[-3000:]
 
-    def wait_working(self, seconds=40.0):
+    def wait_working(self, seconds=START_SECONDS):
         """Wait until the replica logs that it has started its workers as the leader."""
         wait_until(lambda: " working" in self.text() or not self.running, "work", seconds)
         assert self.running, self.text()[-3000:]
