@@ -3,15 +3,12 @@
 import copy
 import functools
 
-import pytest
-
 from sandbox.apiserver.authorization import ADMIN, Authenticator, Authorizer, Rule, User
 from sandbox.controlplane import INSTALLABLE, OPERATOR_NAMESPACE
 from sandbox.demo import manifests
 
 OWN_NAMESPACE = "lldap-system"
 ACCOUNT = f"system:serviceaccount:{OPERATOR_NAMESPACE}:lldap-operator"
-SERVERS = ["sandbox", pytest.param("real", marks=[pytest.mark.envtest, pytest.mark.slow])]
 
 
 @functools.cache
