@@ -18,6 +18,9 @@ ALLOWED = {
     "needs kubectl on PATH": "none of the locked packages brings it",
     "needs the right to mount in a namespace of its own (unshare)": "a container may forbid it",
     "needs real lldap servers (LLDAP_SERVERS)": "the project neither brings nor builds them",
+    "needs lldap 0.6.3 (LLDAP_SERVERS)": "the folder may have only other versions",
+    "needs lldap 0.6.2 and 0.6.3 (LLDAP_SERVERS)": "a second version would make CI too slow",
+    "needs lldap 0.6.3 on PostgreSQL (LLDAP_SERVERS, LLDAP_DATABASES)": "CI uses only SQLite",
     "needs .git with the commits of the releases": "a shallow clone or an archive lacks it",
 }
 """The skip reasons that are always allowed, each with why a machine may lack the requirement."""

@@ -38,7 +38,7 @@ from tests.support.pictures import picture
 
 LLDAP = "0.6.3"
 MARKS = [
-    pytest.mark.skipif(LLDAP not in VERSIONS, reason="needs real lldap servers (LLDAP_SERVERS)"),
+    pytest.mark.skipif(LLDAP not in VERSIONS, reason="needs lldap 0.6.3 (LLDAP_SERVERS)"),
     pytest.mark.skipif(not KUBECTL, reason=NO_KUBECTL),
     pytest.mark.slow,
 ]

@@ -16,7 +16,8 @@ from tests.support.lldap_session import log_in
 
 pytestmark = [
     pytest.mark.skipif(
-        not {"0.6.2", "0.6.3"} <= set(VERSIONS), reason="needs real lldap servers (LLDAP_SERVERS)"
+        not {"0.6.2", "0.6.3"} <= set(VERSIONS),
+        reason="needs lldap 0.6.2 and 0.6.3 (LLDAP_SERVERS)",
     ),
     pytest.mark.slow,
 ]

@@ -19,7 +19,7 @@ from tests.support.kustomize import KUBECTL, NO_KUBECTL
 from tests.support.lldap_session import log_in
 
 pytestmark = [
-    pytest.mark.skipif("0.6.3" not in VERSIONS, reason="needs real lldap servers (LLDAP_SERVERS)"),
+    pytest.mark.skipif("0.6.3" not in VERSIONS, reason="needs lldap 0.6.3 (LLDAP_SERVERS)"),
     pytest.mark.skipif(not KUBECTL, reason=NO_KUBECTL),
     pytest.mark.slow,
 ]

@@ -17,7 +17,10 @@ from tests.support.lldap_session import log_in
 
 SERVER = "0.6.3+postgresql"
 pytestmark = [
-    pytest.mark.skipif(SERVER not in SERVERS, reason="needs real lldap servers (LLDAP_SERVERS)"),
+    pytest.mark.skipif(
+        SERVER not in SERVERS,
+        reason="needs lldap 0.6.3 on PostgreSQL (LLDAP_SERVERS, LLDAP_DATABASES)",
+    ),
     pytest.mark.slow,
 ]
 
