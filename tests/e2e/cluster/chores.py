@@ -55,7 +55,9 @@ class Chores:
         The plugin's commands get `options`, which may select the help desk's context. The manifests
         are written to the folder `name`, and are always applied as the admin.
         """
-        laptop, into = self._laptop, f"--output {name} {options}"
+        laptop = self._laptop
+        # Without -n, `create` would use the namespace of the context, which does not exist here.
+        into = f"--output {name} {options or f'-n {PEOPLE}'}"
         laptop.expect(f"create group {name}-club {into}")
         laptop.expect(f"create user {name} --email {name}@example.org --group {name}-club {into}")
         laptop.expect(f"validate -R -f {name}", out="0 mistakes")
