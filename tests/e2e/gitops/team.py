@@ -98,8 +98,9 @@ class Team:
 
     def uuids(self):
         """Return the uuids of this team's accounts and groups, by their names in lldap."""
+        prefixes = (self.full(""), f"group {self.full('')}")
         found = self.by_hand.identities().items()
-        return {name: uuid for name, uuid in found if self.full("") in name}
+        return {name: uuid for name, uuid in found if name.startswith(prefixes)}
 
     def groups(self, user):
         found = self.by_hand.ask(GROUPS, u=self.full(user))["user"]["groups"]
@@ -115,4 +116,5 @@ class Team:
     def assert_nothing_lost(self, uuids):
         """Assert that alice and bob are in `developers`, and that no uuid has changed."""
         wait(lambda: all("developers" in self.groups(user) for user in ("alice", "bob")))
-        assert self.uuids() == uuids
+        found = self.uuids()
+        assert found == uuids, f"lldap had {uuids}, and now has {found}"
