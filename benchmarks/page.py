@@ -80,10 +80,13 @@ def _replace_tables(path: Path, **tables: Iterable[str]) -> None:
 
 
 def target_table(runs: Sequence[Run]) -> Iterator[str]:
-    """Yield the lines of the list of targets."""
+    """Yield the lines of the list of targets, or nothing if the runs measure no target."""
+    rows = list(targets.evaluate(targets.TARGETS, medians(runs)))
+    if all(value is None for _, _, value in rows):
+        return
     yield "| work | figure | measured | target | met |"
     yield "|---|---|---:|---|---|"
-    for target, text, value in targets.evaluate(targets.TARGETS, medians(runs)):
+    for target, text, value in rows:
         bound = f"at {'least' if target.at_least else 'most'} {target.bound:g}"
         if value is None:
             yield f"| {target.scenario} | {text} | not measured | {bound} | |"

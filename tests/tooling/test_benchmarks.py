@@ -40,6 +40,11 @@ def test_target_table_shows_whether_each_performance_target_is_met():
     ]
 
 
+def test_target_table_is_left_out_if_the_runs_measure_no_target():
+    runs = [Run(memory.SCENARIO, "creation", 9000, {"peak MiB": 319})]
+    assert list(page.target_table(runs)) == []
+
+
 def test_write_pages_puts_each_result_on_a_single_page_and_removes_old_results(tmp_path):
     files = [tmp_path / name for name in ("performance.md", "benchmarks.md")]
     for each in files:
