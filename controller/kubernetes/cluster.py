@@ -87,6 +87,15 @@ def _kubeconfig(
     return Kubeconfig(kubeconfig or os.environ.get("KUBECONFIG") or "~/.kube/config", now, context)
 
 
+def read_default_cluster_id(rest: RestClient) -> str:
+    """Return the uid of the namespace kube-system. Raises ApiFailure."""
+    metadata = rest.get(KUBE_SYSTEM).get("metadata")
+    uid = metadata.get("uid") if isinstance(metadata, dict) else None
+    if not isinstance(uid, str) or not uid:
+        raise UnexpectedAnswer(f"GET {KUBE_SYSTEM}: an object without a uid")
+    return uid
+
+
 class ClusterId:
     """Determines the cluster id that the operator writes into owner attributes in lldap.
 
@@ -116,7 +125,7 @@ class ClusterId:
         if self.decided:
             return FOREVER
         try:
-            self.value = self._read()
+            self.value = read_default_cluster_id(self._rest)
         except StatusError as error:
             if error.kind not in _NO_PERMISSION:
                 return self._later(str(error))
@@ -124,13 +133,6 @@ class ClusterId:
         except ApiFailure as error:
             return self._later(str(error))
         return FOREVER
-
-    def _read(self) -> str:
-        metadata = self._rest.get(KUBE_SYSTEM).get("metadata")
-        uid = metadata.get("uid") if isinstance(metadata, dict) else None
-        if not isinstance(uid, str) or not uid:
-            raise UnexpectedAnswer(f"GET {KUBE_SYSTEM}: an object without a uid")
-        return uid
 
     def _later(self, failure: str) -> float:
         if failure != self._failure or self._tries % TOLD_EVERY == 0:

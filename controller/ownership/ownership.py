@@ -1,6 +1,5 @@
 """Decides which object owns an lldap account or group, by owner attribute or signed status."""
 
-import re
 from typing import Final
 
 from controller.api import LLDAP_USER, DeletionPolicy, Kind
@@ -11,6 +10,7 @@ from controller.kubernetes.cache import Cache
 from controller.kubernetes.client import Kube
 from controller.kubernetes.resource import instance_of, service
 from controller.ownership.entries import Entry, kind_of, lldap_name_of, name_of
+from controller.ownership.formercluster import former_cluster_id
 from controller.ownership.formerowner import TAKEN_FROM, former_owner, taken_from
 from controller.ownership.leavers import is_namesake
 from controller.ownership.ownerattribute import OwnerAttribute, OwnerOrigin, OwnerValue, parse_owner
@@ -19,9 +19,6 @@ from controller.ownership.signature import Signer
 from controller.ownership.status import OwnershipStatus
 from informers import StatusError, StatusKind
 from lldap import Group, Mirror, User
-
-# The default cluster id is the uid of the namespace kube-system, and has this form.
-_DEFAULT_CLUSTER_ID: Final = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")
 
 
 class Ownership:
@@ -78,31 +75,8 @@ class Ownership:
         )
 
     def former_cluster_id(self, resource: Resource, entry: Entry) -> str | None:
-        """Return the other cluster id under which the owner attribute names this object, or None.
-
-        If the attribute has this object's uid and another cluster id, this cluster's id has
-        changed, or this cluster is a copy from an etcd snapshot. A copy must not take the
-        original's accounts, so the other id normally counts only if LLDAP_DEAD_CLUSTERS lists it.
-        An id in the form of a uid always counts, even if an admin chose it. The default id has that
-        form, and LLDAP_CLUSTER_ID must be safe to add to a running installation. The result is None
-        for an entry in the recycle bin.
-        """
-        owner_attr = parse_owner(entry.attributes)
-        if (
-            isinstance(owner_attr, OwnerAttribute)
-            and owner_attr.cluster != self._settings.cluster
-            and owner_attr.uid == resource.uid
-            and owner_attr.key == resource.key
-            and owner_attr.instance == self._settings.instance
-            and self._may_be_former_id(owner_attr.cluster)
-            and not recycle_state(entry)
-        ):
-            return owner_attr.cluster
-        return None
-
-    def _may_be_former_id(self, cluster: str) -> bool:
-        is_default = _DEFAULT_CLUSTER_ID.fullmatch(cluster) is not None
-        return is_default or cluster in self._settings.dead_clusters
+        """Return the former cluster id under which this object owns the entry, or None."""
+        return former_cluster_id(self._settings, resource, entry)
 
     def _has_uid_of(self, resource: Resource, entry: Entry) -> bool:
         """Return whether the owner attribute names this object, under any id of this cluster."""

@@ -4,12 +4,16 @@ The id changes when LLDAP_CLUSTER_ID is added, edited or removed. test_rebuild.p
 cluster, whose objects have other uids.
 """
 
+import re
+
 import pytest
 
-from controller.api import PAUSED_ANNOTATION
+from controller.api import DRY_RUN_ANNOTATION, PAUSED_ANNOTATION
 from controller.configuration.values import Adoption
+from controller.kubernetes.cluster import KUBE_SYSTEM
 from tests.support import beds
 from tests.support.access import groups_of
+from tests.support.backups import rebuild_cluster
 from tests.support.bed import HASH_KEY
 from tests.support.commandline import run_on, settings_of
 from tests.support.directory import Directory
@@ -44,6 +48,12 @@ def restart(bed, settings, **options):
     bed.clear_logs()
     bed.start(settings=settings, **options)
     wait(bed, 100)
+
+
+def output_of(bed, *command, **settings):
+    """Run a command with the new cluster id, and return its output."""
+    environ = settings_of(bed) | {"LLDAP_CLUSTER_ID": "home"} | settings
+    return run_on(bed, *command, environ=environ).said
 
 
 def warnings(bed):
@@ -122,9 +132,91 @@ def test_dead_clusters_gives_back_an_account_that_was_retained_under_the_former_
 
 def test_doctor_finds_no_conflict_after_the_new_cluster_id(bed):
     restart(bed, NEW)
-    said = run_on(bed, "doctor", environ=settings_of(bed) | {"LLDAP_CLUSTER_ID": "home"}).said
+    said = output_of(bed, "doctor")
     assert "can log in" in said
     assert "cluster id" not in said
+
+
+@pytest.mark.parametrize("annotation", [None, PAUSED_ANNOTATION, DRY_RUN_ANNOTATION])
+def test_doctor_only_notes_an_account_that_still_has_the_former_cluster_id(bed, annotation):
+    """Without an annotation, `doctor` runs after the rollout and before the first reconcile."""
+    if annotation:
+        bed.annotate(USER, "bob", annotation)
+        restart(bed, NEW)
+    said = output_of(bed, "doctor")
+    (found,) = (line for line in said.splitlines() if re.match(r"\w+ +cluster ", line))
+    assert found.startswith("note    cluster id:")
+    assert "user bob" in found
+    assert f"LLDAP_DEAD_CLUSTERS={CLUSTER}" in said
+    assert f"LLDAP_CLUSTER_ID={CLUSTER}" not in said
+    assert CLUSTER not in output_of(bed, "doctor", LLDAP_DEAD_CLUSTERS=CLUSTER)
+
+
+def start_with_default_id(setup):
+    """Return a bed whose cluster id is the real uid of its namespace kube-system, and that id."""
+    bed = bed_for(setup)
+    uid = bed.admin.get(KUBE_SYSTEM)["metadata"]["uid"]
+    restart(bed, {"cluster": uid, "dead_clusters": frozenset({bed.operator.settings.cluster})})
+    return bed, uid
+
+
+def follow_doctors_advice(bed):
+    said = output_of(bed, "doctor")
+    advice = re.search(r"ACTION  cluster id: .*user ann(?s:.*?)LLDAP_DEAD_CLUSTERS=([\w-]+)", said)
+    assert advice, said
+    assert "rebuild" not in said
+    restart(bed, NEW | {"dead_clusters": frozenset({advice[1]})})
+    assert "cluster id" not in output_of(bed, "doctor", LLDAP_DEAD_CLUSTERS=advice[1])
+
+
+@pytest.mark.parametrize("setup", [DEFAULTS, ONE_ADMIN])
+def test_doctors_advice_gives_back_an_account_that_was_retained_under_the_default_id(setup):
+    bed, uid = start_with_default_id(setup)
+    bed.user("ann", deletionPolicy="Retain")
+    wait(bed)
+    bed.delete(USER, "ann")
+    wait(bed)
+    restart(bed, NEW | {"adoption": Adoption.NEVER})
+    assert f"note    cluster id: this cluster's id has changed from {uid}" in output_of(
+        bed, "doctor"
+    )
+    bed.user("ann")
+    wait(bed)
+    assert bed.ready(USER, "ann") != VERIFIED
+    follow_doctors_advice(bed)
+    assert bed.ready(USER, "ann") == VERIFIED
+
+
+def test_doctors_advice_locks_out_an_account_that_was_deleted_under_the_default_id():
+    bed, _ = start_with_default_id(ONE_ADMIN)
+    bed.user("ann")
+    wait(bed)
+    bed.lldap.set_password("ann", "ann's password")
+    bed.delete(USER, "ann")
+    wait(bed)
+    restart(bed, NEW)
+    wait(bed, PAST_THE_DELAY)
+    assert bed.login("ann", "ann's password") == 200
+    follow_doctors_advice(bed)
+    wait(bed, PAST_THE_DELAY)
+    assert bed.login("ann", "ann's password") == 401
+
+
+def test_doctor_reports_a_fault_when_a_chosen_cluster_id_is_replaced(bed):
+    restart(bed, DECLARED)
+    assert "WRONG   cluster id" in output_of(bed, "doctor", LLDAP_CLUSTER_ID="office")
+
+
+def test_doctor_reports_a_fault_in_a_rebuild_of_a_cluster_that_had_the_default_id(bed):
+    rebuild_cluster(bed, **NEW)
+    bed.user("bob")
+    wait(bed)
+    assert "WRONG   cluster id" in output_of(bed, "doctor")
+
+
+@pytest.mark.parametrize("command", [["export", "--undeclared"], ["access"]], ids=" ".join)
+def test_command_does_not_take_the_former_cluster_id_for_another_cluster(bed, command):
+    assert output_of(bed, *command) == output_of(bed, *command, LLDAP_CLUSTER_ID=CLUSTER)
 
 
 def test_object_of_the_same_name_in_another_cluster_still_reports_conflict(bed):

@@ -21,17 +21,23 @@ from controller.ownership.recyclestate import describe_recycled, recycle_state
 _SUBJECT = "cluster id"
 
 
-def check_cluster_id(site: Inventory, findings: DoctorFindings, *, is_pinned: bool) -> bool:
+def check_cluster_id(
+    site: Inventory, findings: DoctorFindings, *, is_pinned: bool, default_id: str | None = None
+) -> bool:
     """Report the accounts and groups in lldap that belong to other clusters.
 
     Return whether this cluster seems to be a rebuild of another cluster. `is_pinned` says whether
-    LLDAP_CLUSTER_ID is set.
+    LLDAP_CLUSTER_ID is set. `default_id` is the uid of the namespace kube-system, if it is known.
     """
     settings = site.settings
     if not settings.cluster:
         return False
     by_cluster, contested = _sort_by_cluster(site)
     others = by_cluster.keys() - {settings.cluster, *settings.dead_clusters}
+    own_ids = {default_id, *map(site.former_cluster_id, site.entries)}
+    for cluster in sorted(others.intersection(own_ids)):
+        _report_changed_id(site, findings, cluster, by_cluster[cluster])
+        others.remove(cluster)
     # Suspect a rebuild if the id of another cluster is contested (see `_sort_by_cluster`), or if no
     # entry counts for this cluster or a cluster in LLDAP_DEAD_CLUSTERS. Otherwise, assume that
     # several clusters share lldap on purpose.
@@ -54,7 +60,7 @@ def check_cluster_id(site: Inventory, findings: DoctorFindings, *, is_pinned: bo
             f"{former}, as after a rebuild{unclaimed and f'. Without an object here: {unclaimed}'}",
             f"if this cluster replaces that one, take its id for good: "
             f"{how_to_set(site.operator, **variables)}. If both are to run, {beside}",
-            explains=rf"Conflict: .*cluster {re.escape(former)}",
+            explains=_conflict_with(former),
         )
     elif not is_pinned:
         findings.note(_SUBJECT, "it is not set, so a rebuilt cluster would own no account", pin)
@@ -64,6 +70,43 @@ def check_cluster_id(site: Inventory, findings: DoctorFindings, *, is_pinned: bo
             found = f"it owns these, so no object here manages them: {_describe(owned)}"
             findings.note(f"cluster {cluster}", found, f"if that cluster is gone, {fix}")
     return former is not None
+
+
+def _report_changed_id(
+    site: Inventory, findings: DoctorFindings, former: str, entries: list[Entry]
+) -> None:
+    """Report the accounts and groups that still have a former id of this same cluster."""
+    found = (
+        f"this cluster's id has changed from {former} to {site.settings.cluster}, and these still "
+        f"have the former id in lldap: {_describe(entries)}"
+    )
+    fix = (
+        f"{how_to_set(site.operator, **_declare_dead(site, former))}. Otherwise, accounts that "
+        "were deleted before the change are neither locked out nor restored, and accounts without "
+        "an LldapUser keep their groups. If a second operator has the former id, stop one of the "
+        "two operators instead"
+    )
+    if any(_is_blocked_by_former_id(site, each) for each in entries):
+        findings.attention(_SUBJECT, found, fix, explains=_conflict_with(former))
+    else:
+        findings.note(_SUBJECT, found, fix)
+
+
+def _is_blocked_by_former_id(site: Inventory, entry: Entry) -> bool:
+    """Return whether the former id prevents a lock-out, or keeps a new object from the entry.
+
+    An entry whose object has existed since before the change is not blocked. That object still
+    owns the entry, and writes the new id unless it is paused or in dry-run.
+    """
+    if site.former_cluster_id(entry):
+        return False
+    state = recycle_state(entry)
+    awaits_lock_out = state is not None and not has_lost_access(entry, state)
+    return awaits_lock_out or site.find_by_lldap_name(entry) is not None
+
+
+def _conflict_with(cluster: str) -> str:
+    return rf"Conflict: .*cluster {re.escape(cluster)}"
 
 
 def _sort_by_cluster(site: Inventory) -> tuple[dict[str, list[Entry]], set[str]]:

@@ -33,6 +33,7 @@ from controller.commands.servers import Servers
 from controller.commands.terminal.text import join_names
 from controller.configuration.settings import Settings
 from controller.harness import Resource, Service, ready_of
+from controller.kubernetes.cluster import read_default_cluster_id
 from controller.kubernetes.resource import instance_of, service
 from controller.login.record import GENERATING, policy_of
 from controller.ownership.recyclestate import recycle_state
@@ -110,7 +111,10 @@ class ObjectChecks:
     def _compare(self, site: Inventory) -> None:
         findings = self._findings
         is_pinned = bool(self._servers.config.lldap_cluster_id)
-        is_rebuilt = clusterid.check_cluster_id(site, findings, is_pinned=is_pinned)
+        default_id = self._default_cluster_id() if is_pinned else None
+        is_rebuilt = clusterid.check_cluster_id(
+            site, findings, is_pinned=is_pinned, default_id=default_id
+        )
         recyclebin.check_recycle_bin(site, findings)
         recyclebin.check_deletion_policies(site, findings)
         lockouts.check_lock_outs(site, findings)
@@ -125,6 +129,16 @@ class ObjectChecks:
         for shared in describe_shared_ids(site.entries):
             findings.attention("Unix ids", shared, ADVICE)
         check_server_key(ServerKey(self._servers.session), site.users, findings)
+
+    def _default_cluster_id(self) -> str | None:
+        """Return the id that the cluster has without LLDAP_CLUSTER_ID, or None if it is unreadable.
+
+        With that setting, nobody needs the permission to read the namespace kube-system.
+        """
+        try:
+            return read_default_cluster_id(self._rest)
+        except ApiFailure:
+            return None
 
     def _secrets(self, users: list[Resource]) -> None:
         operator = self._servers.operator
