@@ -16,6 +16,7 @@ import secrets
 import sys
 import tempfile
 import time
+import traceback
 from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
@@ -426,6 +427,7 @@ def row(name, step):
     try:
         result, said = "ok", step()
     except Exception as error:  # noqa: BLE001 - the error is reported in the results table
+        traceback.print_exc()
         result, said = "FAILED", f"{type(error).__name__}: {error}"
     found = name, f"{result} {time.monotonic() - started:4.0f} s", said
     sys.stderr.write(f"{' | '.join(found)}\n")

@@ -121,6 +121,17 @@ class Installation:
         """Return the name of the Pod that holds the Lease."""
         return self.holder().partition("_")[0]
 
+    def scale(self, replicas):
+        self.kubectl("scale", self.deployment, f"--replicas={replicas}")
+
+    def scale_down(self, pod):
+        """Remove this one of two Pods, so that only the other Pod can acquire the Lease.
+
+        After `kubectl delete pod`, the replacement Pod sometimes acquires the Lease first.
+        """
+        self.kubectl("annotate", "pod", pod, "controller.kubernetes.io/pod-deletion-cost=-1")
+        self.scale(1)
+
     def usage(self):
         """Return a text with the leader's peak memory and its CPU time since it started."""
         inside = ("exec", self.leader(), "--", "cat")

@@ -308,11 +308,12 @@ class FirstSteps:
             self._place.kill(leader)
             killed = time.monotonic()
             # Delete the Pod, because the killed container would restart and compete for the Lease.
-            self._operator.kubectl("delete", "pod", leader, "--wait=false")
+            self._operator.scale_down(leader)
             reader.type("kubectl lldap disable jon --output accounts")
             taken = time.monotonic() - killed
             assert not self._lldap.login("jon", password_of("jon"))
-            assert self._operator.leader() == standby
+            assert self._operator.leader() == standby, "the standby did not acquire the Lease"
+            self._operator.scale(2)
             time.sleep(DELAY_SECONDS)
             assert are_held()
             self._check_access(accounts, passwords, "the end of the delay")

@@ -130,9 +130,10 @@ class TeamSteps:
         holder = self._operator.holder()
         leader = self._operator.leader()
         (standby,) = {pod["name"] for pod in self._operator.pods()} - {leader}
-        self._operator.kubectl("delete", "pod", leader, "--wait=false")
+        self._operator.scale_down(leader)
         self._operator.holder(but=holder)
-        assert self._operator.leader() == standby
+        assert self._operator.leader() == standby, "the standby did not acquire the Lease"
+        self._operator.scale(2)
         self._edit(PASSWORD, password_of("dana"), "dana.yaml")
         self._reader.type("kubectl apply --server-side -f dana.yaml")
         wait(lambda: self._lldap.login("dana", password_of("dana")), "dana's new password works")
