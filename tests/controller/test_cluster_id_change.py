@@ -18,7 +18,7 @@ from tests.support.bed import HASH_KEY
 from tests.support.commandline import run_on, settings_of
 from tests.support.directory import Directory
 from tests.support.oneadmin import GROUP, PAST_THE_DELAY, USER, wait
-from tests.support.setups import DEFAULTS, ONE_ADMIN, bed_for
+from tests.support.setups import DEFAULTS, ONE_ADMIN, bed_for, with_both_setups
 
 # The default id is the uid of the namespace kube-system.
 CLUSTER = "5b1d7c0e-3a52-4f69-9c1e-7d20a4e8b6f3"
@@ -161,6 +161,7 @@ def start_with_default_id(setup):
 
 
 def follow_doctors_advice(bed):
+    """Restart with the setting that `doctor` advises for ann, and check that the finding ends."""
     said = output_of(bed, "doctor")
     advice = re.search(r"ACTION  cluster id: .*user ann(?s:.*?)LLDAP_DEAD_CLUSTERS=([\w-]+)", said)
     assert advice, said
@@ -169,7 +170,7 @@ def follow_doctors_advice(bed):
     assert "cluster id" not in output_of(bed, "doctor", LLDAP_DEAD_CLUSTERS=advice[1])
 
 
-@pytest.mark.parametrize("setup", [DEFAULTS, ONE_ADMIN])
+@with_both_setups
 def test_doctors_advice_gives_back_an_account_that_was_retained_under_the_default_id(setup):
     bed, uid = start_with_default_id(setup)
     bed.user("ann", deletionPolicy="Retain")

@@ -131,9 +131,10 @@ class ObjectChecks:
         check_server_key(ServerKey(self._servers.session), site.users, findings)
 
     def _default_cluster_id(self) -> str | None:
-        """Return the id that the cluster has without LLDAP_CLUSTER_ID, or None if it is unreadable.
+        """Return the uid of the namespace kube-system, or None if the namespace cannot be read.
 
-        With that setting, nobody needs the permission to read the namespace kube-system.
+        A failed read is not reported, because an operator with LLDAP_CLUSTER_ID does not need the
+        permission to read that namespace.
         """
         try:
             return read_default_cluster_id(self._rest)

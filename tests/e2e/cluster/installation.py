@@ -125,9 +125,9 @@ class Installation:
         self.kubectl("scale", self.deployment, f"--replicas={replicas}")
 
     def scale_down(self, pod):
-        """Remove this one of two Pods, so that only the other Pod can acquire the Lease.
+        """Scale from two replicas to one by removing `pod`, so that no new Pod replaces it.
 
-        After `kubectl delete pod`, the replacement Pod sometimes acquires the Lease first.
+        After `kubectl delete pod`, the replacement Pod can acquire the Lease before the standby.
         """
         self.kubectl("annotate", "pod", pod, "controller.kubernetes.io/pod-deletion-cost=-1")
         self.scale(1)

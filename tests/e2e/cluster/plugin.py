@@ -148,7 +148,7 @@ class PluginCases:
         # Delete the released group, because a later LldapGroup could not adopt it with members.
         self._lldap.delete_group(TEAM)
         operator.kubectl("set", "env", operator.deployment, "LLDAP_RECYCLE_BIN_SECONDS-")
-        operator.kubectl("scale", operator.deployment, "--replicas=2")
+        operator.scale(2)
         operator.wait_rolled_out()
 
     def _plan(self):
@@ -165,7 +165,7 @@ class PluginCases:
         assert "paul" not in self._lldap.content()
 
     def _release(self, options=""):
-        self._operator.kubectl("scale", self._operator.deployment, "--replicas=0")
+        self._operator.scale(0)
         wait(lambda: not self._operator.pods(), "the operator is stopped")
         self.laptop.expect("doctor", 1, out="is scaled to 0")
         self.laptop.expect(
