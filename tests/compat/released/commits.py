@@ -14,6 +14,7 @@ RELEASES = (
     ("0.6.0", "ce1c7250"),
     ("0.7.0", "42597d08"),
     ("0.8.0", "e6afaf88"),
+    ("0.9.0", "197efc8c"),
 )
 """Each release's version and commit, oldest first. Two commits were released as 0.1.0."""
 
