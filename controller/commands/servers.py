@@ -187,13 +187,14 @@ class Servers:
         That is the operator which `use_operator` has found, or the one in whose Pod the command
         runs. Return None if the settings are the user's own.
         """
+        now = self.clock.now()
         if self._found:
-            return RunningOperator(self._found, Reader(self.rest))
+            return RunningOperator(self._found, Reader(self.rest), now=now)
         if not (pod_name := self.environ.get("POD_NAME")):
             return None
         reader = Reader(self.rest)
         found = find_own_operator(reader, self.setting("pod_namespace"), pod_name)
-        return RunningOperator(found, reader, self.environ) if found else None
+        return RunningOperator(found, reader, self.environ, now=now) if found else None
 
     # --- the cluster -------------------------------------------------------------------------
 

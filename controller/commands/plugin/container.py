@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from itertools import pairwise
 from pathlib import PurePosixPath
 
-from controller.commands.plugin.reader import DiscoveryError, Reader
+from controller.commands.plugin.reader import DiscoveryError, NotAllowedError, Reader
 from controller.configuration.config import VARIABLES, flag_of
 from informers import Object
 
@@ -114,6 +114,26 @@ class Container:
                     raise self._lacks(kind, source, f"has no key {key}")
         return None
 
+    def missing_volume_source(self) -> str:
+        """Say which Secret, ConfigMap or key a volume lacks, or return "" if none is missing.
+
+        A source that the user may not read is left out.
+        """
+        for volume in self._pod.get("volumes", []):
+            for kind, source in self._sources(volume["name"]):
+                if source.get("optional"):
+                    continue
+                try:
+                    exists = self._reader.get(_RESOURCES[kind], _name(source), self._namespace)
+                except NotAllowedError:
+                    continue
+                if not exists:
+                    return f"{self._title(kind, source)} does not exist"
+                keys = {item["key"] for item in source.get("items", [])}
+                if missing := keys - self._data(kind, source).keys():
+                    return f"{self._title(kind, source)} has no key {min(missing)}"
+        return ""
+
     def _sources(self, name: str) -> Iterator[tuple[str, Object]]:
         """Yield the Secrets and ConfigMaps of a volume in reverse order.
 
@@ -177,8 +197,11 @@ class Container:
         }
 
     def _lacks(self, kind: str, source: Object, what: str) -> DiscoveryError:
-        words = f"{kind[0].upper()}{kind[1:]} {self._namespace}/{_name(source)}"
+        words = self._title(kind, source)
         return DiscoveryError(f"{words} {what}, and the operator cannot start without it")
+
+    def _title(self, kind: str, source: Object) -> str:
+        return f"{kind[0].upper()}{kind[1:]} {self._namespace}/{_name(source)}"
 
 
 def _name(source: Object) -> str:

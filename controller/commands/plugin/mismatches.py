@@ -53,10 +53,15 @@ class RunningOperator:
     """
 
     def __init__(
-        self, found: Found, reader: Reader, own_environ: Mapping[str, str] | None = None
+        self,
+        found: Found,
+        reader: Reader,
+        own_environ: Mapping[str, str] | None = None,
+        *,
+        now: datetime.datetime,
     ) -> None:
         self.deployment = found.deployment
-        self.rollout = Rollout(found.manifest, reader)
+        self.rollout = Rollout(found.manifest, found.container, reader, now)
         self._container = found.container
         self._own_environ = own_environ
 
@@ -136,11 +141,14 @@ class RunningOperator:
             fix = f"run `kubectl -n {operator.namespace} rollout resume {target}`"
             return Mismatch("rollout", f"{operator} is paused. {effect}", fix)
         # A refused setting explains the rollout even if the user may not list the Pods.
-        refusal = Obstacle("its new Pods refuse their settings") if is_refused else None
-        if obstacle := self.rollout.obstacle() or refusal:
-            found = f"{operator} is stuck: {obstacle.cause}. {effect}"
+        obstacle = self.rollout.obstacle()
+        if is_refused and not (obstacle and obstacle.is_failure):
+            obstacle = Obstacle("its new Pods refuse their settings")
+        if obstacle:
+            state = "is stuck" if obstacle.is_failure else "has not replaced all its Pods yet"
+            found = f"{operator} {state}: {obstacle.cause}. {effect}"
             fix = _correct(operator) if is_refused else how_to_remove(obstacle, operator)
-            return Mismatch("rollout", found, fix, is_fault=True)
+            return Mismatch("rollout", found, fix, is_fault=obstacle.is_failure)
         return Mismatch(
             "rollout",
             f"{operator} has not replaced all its Pods yet. {effect}",
@@ -203,6 +211,9 @@ def how_to_remove(obstacle: Obstacle, operator: OperatorDeployment) -> str:
     """Return advice for a Pod that does not become ready."""
     if obstacle.crashed_pod:
         return f"`kubectl -n {operator.namespace} logs {obstacle.crashed_pod}` says why"
+    if obstacle.waiting_pod:
+        describe = f"`kubectl -n {operator.namespace} describe pod {obstacle.waiting_pod}`"
+        return f"{'see' if obstacle.is_failure else 'wait, or see'} the events in {describe}"
     return f"remove that cause, in the cluster or in {operator.installer.value}"
 
 

@@ -13,6 +13,7 @@ from tests.support.docnodes import DEPLOYMENT, HOME, POD, PODS
 from tests.support.kubectl import MERGE
 
 FUTURE = "2100-01-01T00:00:00Z"
+CREATING = {"ready": False, "state": {"waiting": {"reason": "ContainerCreating"}}}
 
 
 def patch(path, body):
@@ -56,5 +57,7 @@ READS = [
         "has not replaced", shows(POD)),
     Row("plugin/mismatches how_to_remove logs", [*UNFINISHED, *container(FUTURE, **CRASHING)],
         doctor, "has crashed", shows(deployment.LOG), then=RESTARTED),
+    Row("plugin/mismatches how_to_remove describe", [*UNFINISHED, *container(FUTURE, **CREATING)],
+        doctor, "has not started", shows("ContainerCreating"), then=RESTARTED),
 ]
 # fmt: on

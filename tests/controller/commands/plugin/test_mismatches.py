@@ -3,6 +3,8 @@
 tests/deploy/test_restarts.py checks the times of changes on a real API server.
 """
 
+import datetime
+
 import pytest
 
 from controller.commands.plugin.discovery import find_operator, find_own_operator
@@ -12,6 +14,7 @@ from tests.controller.commands.plugin.installs import CRASHING, HOME, Cluster, p
 EARLIER = "2026-01-01T11:00:00Z"
 LATER = "2026-01-01T13:00:00Z"
 LATEST = "2026-01-01T14:00:00Z"
+NOW = datetime.datetime.fromisoformat("2026-01-01T12:04:00Z")
 FILES = {
     "LLDAP_ADMIN_PASSWORD_FILE": "/etc/lldap-operator/password",
     "LLDAP_PASSWORD_HASH_KEY_FILE": "/etc/lldap-operator/hash-key",
@@ -36,13 +39,13 @@ def edit(cluster, time, **settings):
 
 def by_plugin(cluster):
     reader = cluster.reader()
-    return described(RunningOperator(find_operator(reader, None, None), reader))
+    return described(RunningOperator(find_operator(reader, None, None), reader, now=NOW))
 
 
 def in_pod(cluster):
     reader = cluster.reader()
     found = find_own_operator(reader, HOME, "old")
-    return described(RunningOperator(found, reader, cluster.environ))
+    return described(RunningOperator(found, reader, cluster.environ, now=NOW))
 
 
 def described(running):
@@ -130,13 +133,14 @@ def test_command_in_pod_says_that_it_does_not_see_the_operators_flags(cluster):
     assert "gives the operator --lldap-adoption" in found
 
 
-def waiting(reason, **more):
-    return pod("new", ready=False, state={"waiting": {"reason": reason, **more}})
+def waiting(reason, created="2026-01-01T12:00:00Z", **more):
+    return pod("new", created, ready=False, state={"waiting": {"reason": reason, **more}})
 
 
 NO_NODE = {"type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": "full."}
 NO_QUOTA = {"type": "ReplicaFailure", "status": "True", "message": "exceeded quota"}
 TOO_LATE = {"type": "Progressing", "status": "False", "reason": "ProgressDeadlineExceeded"}
+UNSCHEDULED = {"status": {"conditions": [NO_NODE]}}
 EVICTED = {"status": {**pod("new", **CRASHING)["status"], "phase": "Failed"}}
 
 
@@ -146,9 +150,13 @@ EVICTED = {"status": {**pod("new", **CRASHING)["status"], "phase": "Failed"}}
         (pod("new", **CRASHING), [], True, "Pod new has crashed (Error, exit code 2)"),
         (pod("new", ready=False, lastState=CRASHING["lastState"]), [], True, "has crashed"),
         (waiting("ImagePullBackOff", message="no x:1"), [], True, "(ImagePullBackOff: no x:1)"),
-        (pod("new") | {"status": {"conditions": [NO_NODE]}}, [], True, "(Unschedulable: full)"),
+        (pod("new") | UNSCHEDULED, [], False, "yet: Pod new has no node (Unschedulable: full)"),
+        (pod("new", EARLIER) | UNSCHEDULED, [], True, "stuck: Pod new has no node (Unschedulable"),
+        (pod("new") | UNSCHEDULED, [NO_QUOTA], True, "no Pod can be created (exceeded quota)"),
         (pod("new"), [NO_QUOTA], True, "no Pod can be created (exceeded quota)"),
-        (waiting("ContainerCreating"), [TOO_LATE], True, "stuck: ProgressDeadlineExceeded"),
+        (pod("new"), [TOO_LATE], True, "stuck: ProgressDeadlineExceeded"),
+        (waiting("ContainerCreating"), [TOO_LATE], True, "stuck: Pod new has not started its"),
+        (waiting("ContainerCreating", EARLIER), [], True, "stuck: Pod new has not started its"),
         (waiting("ContainerCreating"), [], False, "has not replaced all its Pods yet"),
         (pod("new") | EVICTED, [], False, "has not replaced all its Pods yet"),
     ],
@@ -158,6 +166,33 @@ def test_unfinished_rollout_is_reported_with_its_cause(
 ):
     cluster.objects.append(new_pod)
     cluster.one("Deployment")["status"] |= {"replicas": 2, "conditions": conditions}
+    for mismatches in (by_plugin(cluster), in_pod(cluster)):
+        ((fault, found),) = mismatches
+        assert (fault, words in found) == (is_fault, True), found
+
+
+TLS = {"secretName": "tls"}
+WRONG_KEY = {"name": HOME, "items": [{"key": "ca.crt", "path": "ca.crt"}]}
+
+
+@pytest.mark.parametrize(
+    ("volume", "forbidden", "is_fault", "words"),
+    [
+        ({"secret": TLS}, set(), True, f"mount a volume (Secret {HOME}/tls does not exist)"),
+        ({"configMap": {"name": "ca"}}, set(), True, f"(ConfigMap {HOME}/ca does not exist)"),
+        ({"projected": {"sources": [{"secret": WRONG_KEY}]}}, set(), True, "has no key ca.crt)"),
+        ({"secret": TLS | {"optional": True}}, set(), False, "Pod new has not started its"),
+        ({"configMap": {"name": "ca"}}, {"configmaps/ca"}, False, "Pod new has not started its"),
+    ],
+)
+def test_waiting_pod_is_reported_with_the_missing_source_of_its_volume(
+    cluster, volume, forbidden, is_fault, words
+):
+    deployment = cluster.one("Deployment")
+    deployment["spec"]["template"]["spec"]["volumes"].append({"name": "more", **volume})
+    deployment["status"]["replicas"] = 2
+    cluster.objects.append(waiting("ContainerCreating"))
+    cluster.forbidden = forbidden
     for mismatches in (by_plugin(cluster), in_pod(cluster)):
         ((fault, found),) = mismatches
         assert (fault, words in found) == (is_fault, True), found
