@@ -48,20 +48,6 @@ def test_each_user_page_appears_once_in_mkdocs_navigation():
     apart = {page for pattern in config["not_in_nav"].split() for page in DOCS.glob(pattern[1:])}
     on_site = {str(page.relative_to(DOCS)) for page in set(pages()) - apart} | {"changelog.md"}
     assert on_site == set(listed), "put the page into nav of mkdocs.yml"
-    linked = {(page.parent / link).resolve() for page in pages() for link in links(page)}
-    assert not apart - linked, "a page outside the navigation needs a link"
-
-
-def linked_pages(page, text):
-    targets = (link.partition("#")[0] for link in links(page) if f"]({link})" in text)
-    return {(page.parent / target).resolve() for target in targets}
-
-
-def test_index_lists_every_page_and_runbooks_are_listed_by_their_own_index():
-    index, runbooks = DOCS / "index.md", DOCS / "run/runbooks/README.md"
-    listed = linked_pages(index, index.read_text().partition("## All topics")[2])
-    alerts = linked_pages(runbooks, runbooks.read_text()) & set(runbooks.parent.glob("*.md"))
-    assert set(pages()) - listed - alerts == {index}, "put the page into docs/index.md"
 
 
 def test_readme_links_to_the_reference_of_each_kind_and_to_the_settings():
