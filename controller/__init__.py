@@ -14,5 +14,6 @@ user reconciler in `reconcilers`. That reconciler finds no account alice in the 
 the account in lldap. The harness then writes the Ready condition.
 
 Read `operator.py` first, which connects these parts. `manager.py` runs them in threads.
+`ProcessBuilder` in `commands/run.py` builds the whole process from the configuration.
 docs/architecture.md lists all packages.
 """

@@ -59,13 +59,8 @@ from controller.watching.differences import DifferenceHandler
 from controller.watching.freednames import enqueue_waiting
 from controller.watching.handlers import IncludedUserHandler, KindHandler, SecretHandler
 from controller.watching.polling import LldapPoller
-from controller.watching.queues import (
-    PRIORITY_LISTED,
-    PRIORITY_WAITED,
-    Queues,
-    Reconcile,
-    WorkerPool,
-)
+from controller.watching.queues import PRIORITY_LISTED, PRIORITY_WAITED, Queues
+from controller.watching.workers import Reconcile, WorkerPool
 from informers import ListWatch, RestClient, SharedInformer, Transform, by_namespace
 from lldap import Client, LldapError, Mirror, Session, Target
 from lldap.passwords import Passwords

@@ -20,7 +20,8 @@ from typing import Final
 
 from controller.api.attribute_schema import LLDAP_ATTRIBUTE_SCHEMA
 from controller.api.fields import Kind
-from controller.api.group import LLDAP_GROUP, LLDAP_MEMBERSHIP
+from controller.api.group import LLDAP_GROUP
+from controller.api.membership import LLDAP_MEMBERSHIP
 from controller.api.names import (
     API_VERSION,
     BUILT_IN_ANNOTATION,

@@ -1,4 +1,4 @@
-"""Defines the kinds LldapGroup (a group in lldap) and LldapMembership (one user in one group)."""
+"""Defines the kind LldapGroup, which is a group in lldap."""
 
 from typing import Final
 
@@ -17,8 +17,6 @@ from controller.api.fields import (
 )
 from controller.api.names import ALL_NAMESPACES, GROUP, RESERVED_GROUP_PREFIX
 from controller.api.shared import (
-    EXPIRES,
-    EXPIRY_IS_A_TIME,
     GROUP_FIELDS,
     GROUP_ID,
     GROUP_READ_ONLY,
@@ -31,7 +29,6 @@ from controller.api.shared import (
     attributes,
     cel_list,
     deletion_policy,
-    expires_at,
     status,
 )
 
@@ -179,69 +176,4 @@ LLDAP_GROUP: Final = Kind(
         Column(name="GroupId", path=".status.groupId", type="integer"),
         last=(Column(name="Members", path=".status.memberCount", type="integer", priority=1),),
     ),
-)
-
-_INSTEAD: Final = "create a new LldapMembership instead, then delete this one"
-
-_MEMBERSHIP_SPEC: Final = Object(
-    fields=(
-        Field(
-            name="userName",
-            type=LLDAP_NAME,
-            required=True,
-            immutable=_INSTEAD,
-            description=(
-                "The username in lldap: spec.username (not metadata.name) of an LldapUser in "
-                "this namespace. It cannot be changed."
-            ),
-        ),
-        Field(
-            name="groupName",
-            type=LLDAP_NAME,
-            required=True,
-            immutable=_INSTEAD,
-            description=(
-                "The group's name in lldap: spec.displayName (not metadata.name) of an "
-                "LldapGroup that is in this namespace or lists it in allowedNamespaces. It "
-                "cannot be changed."
-            ),
-        ),
-        expires_at("When the user leaves the group."),
-        deletion_policy(
-            "Whether the user leaves the group (Delete) or stays in it (Retain) when this object "
-            "is deleted. If not set, the user leaves."
-        ),
-    ),
-    rules=(EXPIRY_IS_A_TIME,),
-)
-
-_MEMBERSHIP_STATUS: Final = status(
-    Field(name="userId", type=String(), description="The username as lldap stores it."),
-    Field(name="userUuid", type=String(), description="The uuid that lldap gave the user."),
-    GROUP_ID,
-    Field(name="groupUuid", type=String(), description="The uuid that lldap gave the group."),
-    Field(
-        name="addedByOperator",
-        type=Boolean(),
-        description=(
-            "True if the operator added the user to the group, false if the user was a member "
-            "before. A generated membership does not have this field."
-        ),
-    ),
-)
-
-LLDAP_MEMBERSHIP: Final = Kind(
-    kind="LldapMembership",
-    plural="lldapmemberships",
-    short="llm",
-    finalizer=f"{GROUP}/membership-cleanup",
-    description="One user in one group of lldap.",
-    spec=_MEMBERSHIP_SPEC,
-    status=_MEMBERSHIP_STATUS,
-    columns=columns(
-        Column(name="User", path=".spec.userName"),
-        Column(name="Group", path=".spec.groupName"),
-        EXPIRES,
-    ),
-    selectable=(".spec.userName", ".spec.groupName"),
 )

@@ -15,7 +15,8 @@ from typing import Any, Self
 
 from controller.api.attribute_schema import LLDAP_ATTRIBUTE_SCHEMA
 from controller.api.fields import Array, Boolean, Integer, Kind, Map, Object, String, Type
-from controller.api.group import LLDAP_GROUP, LLDAP_MEMBERSHIP
+from controller.api.group import LLDAP_GROUP
+from controller.api.membership import LLDAP_MEMBERSHIP
 from controller.api.names import (
     AttributeType,
     DeletionPolicy,

@@ -80,10 +80,10 @@ def main(arguments: argparse.Namespace) -> int:
     stop = Stop()
     for number in (signal.SIGTERM, signal.SIGINT):
         signal.signal(number, lambda _number, _frame: stop.request())
-    return Assembly(config, stop).manager().run()
+    return ProcessBuilder(config, stop).manager().run()
 
 
-class Assembly:
+class ProcessBuilder:
     """Builds the components of the operator's process from a configuration, without starting them.
 
     Two REST clients share the connections to the API server. The reconcilers' client verifies

@@ -11,8 +11,8 @@ because lldap has no watch API.
 
 For example, an admin removes alice from `wiki` in lldap's web UI. `polling.py` reads lldap, which
 reveals the difference. `differences.py` enqueues her LldapUser, the LldapGroup and their
-LldapMemberships. A worker in `queues.py` takes each key and calls the reconciler, which adds her
-again. Had the admin edited her LldapUser instead, `handlers.py` would have enqueued the key.
+LldapMemberships. A worker in `workers.py` takes each key and calls the reconciler, which adds
+her again. Had the admin edited her LldapUser instead, `handlers.py` would have enqueued the key.
 
 An object can also wait for a name or an e-mail address that another account or group has.
 `freednames.py` enqueues that object when the mirror shows that the name or address is free.

@@ -1,8 +1,7 @@
-"""The work queues of all kinds, and the workers that serve them."""
+"""The work queues of all kinds, which `workers.py` serves."""
 
 import logging
 import threading
-from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 
 from controller.api import (
@@ -56,8 +55,6 @@ QUICK_RETRIES = 5
 
 A failure that is retried after a fixed delay lowers the priority at once.
 """
-
-Reconcile = Callable[[str], Result]
 
 _LOG = logging.getLogger("controller.watching.queues")
 
@@ -269,31 +266,3 @@ class Queues:
         """Wake one worker, because a key is ready or the earliest deadline has moved closer."""
         with self._condition:
             self._condition.notify()
-
-
-class WorkerPool:
-    """Takes keys from the queues and reconciles them. Any number of threads may call `step`."""
-
-    def __init__(self, queues: Queues, reconcilers: Mapping[str, Reconcile]) -> None:
-        """Create the pool. `reconcilers` maps each kind to a function of `namespace/name`."""
-        self._queues = queues
-        self._reconcilers = reconcilers
-
-    def step(self) -> float:
-        """Reconcile one key, or wait a while for one. Return 0 to be called again at once."""
-        self.try_step(wait=True)
-        return 0.0
-
-    def try_step(self, *, wait: bool = False) -> bool:
-        """Reconcile one key if one is available, and return whether a key was reconciled."""
-        work = self._queues.get(wait=wait)
-        if work is not None:
-            self._queues.done(work, self._reconcile(work))
-        return work is not None
-
-    def _reconcile(self, work: Work) -> Result:
-        try:
-            return self._reconcilers[work.kind](work.key)
-        except Exception as error:  # noqa: BLE001 - A failed reconcile must not end the worker.
-            _LOG.exception("%s %s: a reconcile ended in an unexpected way", work.kind, work.key)
-            return Result(rate_limited=True, error=error)

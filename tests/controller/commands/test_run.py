@@ -1,4 +1,4 @@
-"""Tests for `Assembly`, which builds the operator's components from the configuration."""
+"""Tests for `ProcessBuilder`, which builds the operator's components from the configuration."""
 
 import socket
 import threading
@@ -8,7 +8,7 @@ from unittest.mock import Mock
 import pytest
 from prometheus_client import generate_latest
 
-from controller.commands.run import Assembly
+from controller.commands.run import ProcessBuilder
 from controller.configuration.config import ConfigError, load
 from controller.kubernetes.resource import Resource
 from controller.manager import Stop
@@ -39,7 +39,7 @@ def environ(tmp_path):
 
 
 def assembly(environ):
-    return Assembly(load(environ, {}, {}), Stop())
+    return ProcessBuilder(load(environ, {}, {}), Stop())
 
 
 NO_EVENTS = Mock()
@@ -133,4 +133,4 @@ def test_health_address_already_in_use_raises_config_error(environ):
         address = f"127.0.0.1:{taken.getsockname()[1]}"
         config = load({**environ, "HEALTH_ADDRESS": address}, {}, {})
         with pytest.raises(ConfigError, match=f"HEALTH_ADDRESS: {address} cannot be listened on"):
-            Assembly(config, Stop())._serve({}, {})
+            ProcessBuilder(config, Stop())._serve({}, {})

@@ -13,8 +13,8 @@ from controller.watching.queues import (
     PRIORITY_CHANGED,
     PRIORITY_LISTED,
     Queues,
-    WorkerPool,
 )
+from controller.watching.workers import WorkerPool
 from sandbox.lldap.faults import refuse
 from tests.support.bed import Bed
 from tests.support.clock import FakeClock
