@@ -31,5 +31,5 @@ __all__ = [
 def resolve(
     declared: CacheView, asker: Resource, user_name: str, group_name: str
 ) -> tuple[User, Group]:
-    """Call `membership.resolver.resolve`, accepting the argument names of release 0.2.0."""
-    return resolver.resolve(declared, asker, user_name, group_name)
+    """Call `resolve_references`, accepting the argument names of release 0.2.0."""
+    return resolver.resolve_references(declared, asker, user_name, group_name)

@@ -8,7 +8,7 @@ from controller.access.verdict import Decision
 from controller.api import LLDAP_USER
 from controller.harness import ReasonedError, Resource
 from controller.ownership.status import OwnershipStatus
-from controller.reconcilers.membership.resolver import resolve
+from controller.reconcilers.membership.resolver import resolve_references
 from lldap import Group
 from lldap.names import group_key
 
@@ -61,7 +61,7 @@ def held_groups(view: CacheView, resource: Resource) -> list[int]:
 def is_resolvable(view: CacheView, resource: Resource) -> bool:
     """Return whether the user and the group exist, and the object's namespace may use both."""
     try:
-        resolve(view, resource, user_id_of(resource), group_name_of(resource))
+        resolve_references(view, resource, user_id_of(resource), group_name_of(resource))
     except ReasonedError:
         return False
     return True

@@ -46,7 +46,7 @@ from controller.reconcilers.membership.lookup import (
     plan_of,
     users_beside,
 )
-from controller.reconcilers.membership.resolver import resolve
+from controller.reconcilers.membership.resolver import resolve_references
 from controller.reconcilers.membership.status import (
     check_recorded_edge,
     record_edge,
@@ -220,11 +220,14 @@ def _verified(view: CacheView, resource: Resource, edge: Edge | None) -> Outcome
 def _resolve_if_first(view: CacheView, resource: Resource) -> tuple[User, Group]:
     """Return the account and the group that the LldapMembership names.
 
-    Raise the errors of `resolve`, and set the Pending condition if the error is DependencyNotReady.
-    Raise Conflict if another explicit LldapMembership for the same user and group takes precedence.
+    Raise the errors of `resolve_references`, and set the Pending condition if the error is
+    DependencyNotReady. Raise Conflict if another explicit LldapMembership for the same user and
+    group takes precedence.
     """
     try:
-        user, group = resolve(view, resource, resource.spec["userName"], group_name_of(resource))
+        user, group = resolve_references(
+            view, resource, resource.spec["userName"], group_name_of(resource)
+        )
     except ReasonedError as error:
         if isinstance(error.__cause__, MembershipValidationError):
             _set_pending(view, resource, type(error.__cause__).__name__, error.message)

@@ -47,31 +47,15 @@ __all__ = [
 _COMPARED = 10
 
 
-@overload
-def resolve(
+def resolve_references(
     view: CacheView, asker: Resource, user_name: str, group_name: str
-) -> tuple[User, Group]: ...
-@overload
-def resolve(
-    declared: CacheView, asker: Resource, user_name: str, group_name: str
-) -> tuple[User, Group]: ...
-def resolve(*arguments: Any, **keywords: Any) -> tuple[User, Group]:
+) -> tuple[User, Group]:
     """Return the account and the group with these names, if the namespace of `asker` may use them.
 
     Raise ReasonedError with the reason ProtectedAccount for the operator's own account, or for a
     built-in group that does not allow the namespace. If the account or group is missing or
     unavailable, the reason is DependencyNotReady and `__cause__` is UserNotFound or GroupNotFound.
-
-    `declared` is the name of the argument `view` in releases 0.3.0 to 0.7.0.
     """
-    if "declared" in keywords:
-        arguments = (keywords.pop("declared"), *arguments)
-    return _resolve(*arguments, **keywords)
-
-
-def _resolve(
-    view: CacheView, asker: Resource, user_name: str, group_name: str
-) -> tuple[User, Group]:
     namespace = asker.namespace
     instance = view.settings.instance
     raise_if_own_account(view, user_key(user_name))
@@ -265,3 +249,24 @@ def _nearest_group(view: CacheView, namespace: str, name: str) -> str | None:
         if view.may_join(namespace, group) or view.ownership.is_unowned(group):
             return group.display_name
     return None
+
+
+# --- released spellings, which the operator itself does not use ----------------------------
+
+
+@overload
+def resolve(
+    view: CacheView, asker: Resource, user_name: str, group_name: str
+) -> tuple[User, Group]: ...
+@overload
+def resolve(
+    declared: CacheView, asker: Resource, user_name: str, group_name: str
+) -> tuple[User, Group]: ...
+def resolve(*arguments: Any, **keywords: Any) -> tuple[User, Group]:
+    """Call `resolve_references`, whose first argument may be named `view` or `declared`.
+
+    `declared` is the name of that argument in releases 0.3.0 to 0.7.0.
+    """
+    if "declared" in keywords:
+        arguments = (keywords.pop("declared"), *arguments)
+    return resolve_references(*arguments, **keywords)

@@ -29,7 +29,7 @@ from controller.reconcilers.common.reading import is_new_spec
 from controller.reconcilers.common.telemetry import list_names
 from controller.reconcilers.entry.comparison import conclude
 from controller.reconcilers.entry.context import UserContext
-from controller.reconcilers.membership.resolver import resolve
+from controller.reconcilers.membership.resolver import resolve_references
 from controller.reconcilers.user.comparison import UserDifferences
 from controller.telemetry.events import EventReason, EventRecorder
 from lldap.names import group_key
@@ -168,7 +168,7 @@ def _why_missing(ctx: UserContext, beginning: str, group: str, cause: Cause) -> 
     if cause not in {Cause.NONE, Cause.UNADMITTED}:
         return f"{beginning}{group} waits, since {cause}"
     try:
-        resolve(ctx.cache_view, ctx.resource, ctx.resource.spec["username"], group)
+        resolve_references(ctx.cache_view, ctx.resource, ctx.resource.spec["username"], group)
     except ReasonedError as error:
         return beginning + error.message
     return f"{beginning}See the condition Ready"

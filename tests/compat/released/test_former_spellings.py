@@ -49,7 +49,7 @@ def test_resolve_takes_its_first_argument_by_either_name(function, name, monkeyp
         calls.append(arguments)
         return resolve(*arguments)
 
-    monkeypatch.setattr(reconciler, "resolve", remember)
+    monkeypatch.setattr(reconciler, "resolve_references", remember)
     bed = Bed()
     bed.user("alice")
     bed.group("devs")
