@@ -19,7 +19,8 @@ class PasswordStatus:
     hash = StatusField[str]("passwordHash")
     """The digest of the Secret's password when it was last verified, or None.
 
-    The policy InitialOnly verifies its first password without storing a digest.
+    `SecretPasswords.is_already_verified` compares it with the Secret's current password. The policy
+    InitialOnly verifies its first password without storing a digest.
     """
     secret = StatusField[Object]("passwordSecret")
     """The uid and resourceVersion of the Secret when its password was last verified.

@@ -100,7 +100,12 @@ class SecretPasswords:
         return SecretPassword(value, self.signer.password_hash(resource.uid, value), version)
 
     def is_already_verified(self, ctx: LoginContext, secret: SecretPassword) -> bool:
-        """Return whether the status shows a verification of this password that still holds."""
+        """Return whether the status shows a verification of this password that still holds.
+
+        This compares the hash of the Secret's password with status.passwordHash. If they differ,
+        the Secret has changed, and `ManagedPasswords.enforce` sets the password unless the account
+        can already log in with it.
+        """
         facts = self.observer.facts(ctx)
         return secret.digest == facts.status.hash and facts.is_recently_verified
 
