@@ -71,21 +71,37 @@ class MembershipReconciler:
     telemetry: Telemetry
 
     def converge(self, resource: Resource, _client: object) -> Outcome:
-        """Add the user to the group or remove the user from it, and update the object's status."""
+        """Add the user to the group or remove the user from it, and update the object's status.
+
+        lldap is changed before the object's references are matched. A failed match raises an error,
+        and the user must still leave the group in that case, for example after the LldapGroup has
+        stopped allowing this namespace.
+
+        The match therefore decides only the status. Who joins the group is decided by
+        `_evaluate_object` in access/sources/membership.py, from `CacheView.may_name` and
+        `CacheView.may_join`. To restrict access, change both rules. test_membership_references.py
+        checks that they agree.
+        """
+        # 1. Validate the spec, and set the timer for spec.expiresAt.
         read_spec(MembershipSpec, resource)
         self.queues.set_expiry_timer(resource)
         remove_condition(resource, PENDING)
         view = self.cache_view().of(resource)
+        # 2. Only write the status if the LldapUser's reconcile has already added the member.
         if edge := _granted_by_user(view, resource):
             outcome = _verified(view, resource, edge)
         else:
+            # 3. Decide whether the user belongs in the group, and make that change in lldap.
             view = self.applier.apply(resource, reread=is_full_reconcile_requested(resource))
-            if is_generated(resource) and not _shows_a_spec(view, resource):
+            # 4. Delete a generated LldapMembership whose group has left spec.groups.
+            if is_generated(resource) and not _is_needed_by_spec_groups(view, resource):
                 self.generated.delete(resource)
                 raise ObjectGone
+            # 5. Drop an ended membership from the status, and note an exemption from exactMembers.
             check_recorded_edge(view, resource, self.telemetry.events)
             record_exempted_group(view, resource)
-            outcome = _resting(view, resource) or self._verify(view, resource)
+            # 6. Match userName and groupName to objects, and check that lldap has the member.
+            outcome = _outcome_if_not_joining(view, resource) or self._verify(view, resource)
         self.telemetry.record_reconcile(resource)
         return with_expiry_warning(view, resource, outcome, self.telemetry.events)
 
@@ -93,9 +109,9 @@ class MembershipReconciler:
         """Describe what a reconcile would change or report, for an LldapMembership in dry-run."""
         descriptions = describe_changes(self.changes(resource))
         view = self.cache_view().of(resource)
-        if resource.deleting or _resting(view, resource):
+        if resource.deleting or _outcome_if_not_joining(view, resource):
             return descriptions
-        user, group = _resolve_if_first(view, resource)
+        user, group = _matched_user_and_group(view, resource)
         if not view.mirror.member(user.id, group.id):
             plan = plan_access(view, user, [group, *groups_of(view, resource)])
             if all(each.group.id != group.id for each in plan.join):
@@ -108,8 +124,8 @@ class MembershipReconciler:
         read_spec(MembershipSpec, resource)
         view = self.cache_view().of(resource)
         remove_condition(resource, PENDING)
-        if not (resource.deleting or _resting(view, resource)):
-            _resolve_if_first(view, resource)
+        if not (resource.deleting or _outcome_if_not_joining(view, resource)):
+            _matched_user_and_group(view, resource)
         plan = plan_of(self.applier.preview_admission(view, resource), resource)
         return [] if plan is None else [*plan_leaves(plan), *plan_joins(plan)]
 
@@ -117,7 +133,7 @@ class MembershipReconciler:
 
     def _verify(self, view: CacheView, resource: Resource) -> Outcome:
         try:
-            user, group = _resolve_if_first(view, resource)
+            user, group = _matched_user_and_group(view, resource)
         except ReasonedError as error:
             if error.reason is not Reason.CONFLICT:
                 self._record_held_edge(view, resource)
@@ -217,7 +233,7 @@ def _verified(view: CacheView, resource: Resource, edge: Edge | None) -> Outcome
     return converged(Reason.VERIFIED, f"{label(resource)}: lldap has the membership")
 
 
-def _resolve_if_first(view: CacheView, resource: Resource) -> tuple[User, Group]:
+def _matched_user_and_group(view: CacheView, resource: Resource) -> tuple[User, Group]:
     """Return the account and the group that the LldapMembership names.
 
     Raise the errors of `resolve_references`, and set the Pending condition if the error is
@@ -263,7 +279,7 @@ def _set_pending(view: CacheView, resource: Resource, reason: str, message: str)
     set_condition(resource, PENDING, "True", reason, message, now=lambda: view.now)
 
 
-def _resting(view: CacheView, resource: Resource) -> Outcome | None:
+def _outcome_if_not_joining(view: CacheView, resource: Resource) -> Outcome | None:
     """Return the outcome for an LldapMembership that is not expected to add its user, or None.
 
     Such an object has expired, names a disabled user who is out of the group, or only protects an
@@ -283,7 +299,7 @@ def _resting(view: CacheView, resource: Resource) -> Outcome | None:
     return None
 
 
-def _shows_a_spec(view: CacheView, membership: Resource) -> bool:
+def _is_needed_by_spec_groups(view: CacheView, membership: Resource) -> bool:
     """Return whether an LldapUser's spec.groups may still need this generated LldapMembership.
 
     An LldapUser that is paused or in dry-run always counts, because the last spec that the operator
