@@ -22,7 +22,10 @@ theme:
       scheme: slate
 extra_css: [style.css]
 hooks: [docs/hooks.py]
-exclude_docs: /hooks.py
+# operations is a link to the folder run, because the alerts of 0.1.0 name their runbooks there.
+exclude_docs: |
+  /hooks.py
+  /operations/
 plugins:
   - search
 markdown_extensions:
