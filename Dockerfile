@@ -1,7 +1,7 @@
-# syntax=docker/dockerfile:1
 # Builds the operator's image for linux/amd64 and linux/arm64. See docs/run/image.md.
 
 # The digest names the multi-architecture index of Python 3.13 on Debian trixie.
+# `docker buildx imagetools inspect python:3.13-slim` shows the newest digest.
 ARG PYTHON=python:3.13-slim@sha256:7c61056e61ac89e852de05f3dc6fa51a6dd2181797bceed46aa725dd7cb2cd3b
 
 FROM ${PYTHON} AS build
@@ -30,6 +30,9 @@ RUN python -m pip --python /opt/lldap-operator/bin/python uninstall --yes \
         aiohappyeyeballs aiohttp aiohttp-retry aiosignal attrs frozenlist graphql-core multidict propcache yarl \
     && python -m compileall -q -x 'kubernetes/(aio|client/(api|models)/[a-z])' /opt/lldap-operator/lib
 
+# The final image has no pip, no compilers, and no packages that the operator never imports. About
+# half of the size that this stage adds is the Python package kubernetes. `make cluster-test` adds
+# up the sizes of the stage's two layers, and fails at the limit that docs/run/image.md names.
 FROM ${PYTHON}
 LABEL org.opencontainers.image.title="lldap-operator" \
       org.opencontainers.image.description="Runs the users, groups, memberships and attributes of lldap from Kubernetes objects" \

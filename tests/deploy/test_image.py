@@ -39,6 +39,10 @@ def test_both_dockerfile_stages_use_a_base_image_pinned_by_digest():
     assert texts("FROM") == ["${PYTHON} AS build", "${PYTHON}"]
 
 
+def test_dockerfile_names_no_frontend_that_buildkit_would_have_to_download():
+    assert not re.search(r"(?im)^#\s*syntax\s*=", (ROOT / "Dockerfile").read_text())
+
+
 def test_non_root_user_id_is_set_in_dockerfile_and_not_in_deployment():
     (user,) = texts("USER")
     assert re.fullmatch(r"[1-9]\d*:[1-9]\d*", user), "runAsNonRoot needs a number"
