@@ -129,7 +129,10 @@ nav:
       - What the reconcilers do: reconcilers.md
       - Architecture: architecture.md
       - Write your own operator: own-operator.md
+      - How it is tested: testing.md
       - Benchmarks: benchmarks.md
+      - Build and publish a release: publishing.md
+      - Differences from the original design: design-differences.md
       - Decision records:
           - Leader election: adr/0001-leader-election.md
           - The shared harness: adr/0002-harness.md

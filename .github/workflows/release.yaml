@@ -1,4 +1,4 @@
-# Tests and publishes a release when a version tag is pushed. See docs/releases.md.
+# Tests and publishes a release when a version tag is pushed. See docs/publishing.md.
 name: Release
 on:
   push:

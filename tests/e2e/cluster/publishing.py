@@ -18,7 +18,7 @@ from tests.e2e.cluster.installation import NAME
 from tests.e2e.cluster.place import run, wait
 from tests.support.docpages import DOCS, ROOT, blocks
 
-(PUBLISH,) = (block.text for block in blocks(DOCS / "releases.md") if block.language == "sh")
+(PUBLISH,) = (block.text for block in blocks(DOCS / "publishing.md") if block.language == "sh")
 
 
 @contextmanager
