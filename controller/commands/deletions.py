@@ -23,7 +23,7 @@ from controller.configuration.config import CredentialsError
 from controller.configuration.settings import Settings
 from controller.dispatch.errors import explain_probe
 from controller.kubernetes.client import Kube
-from controller.ownership.entries import Entry, admin_group_key, name_of
+from controller.ownership.entries import Entry, admin_group_key, kind_of, name_of
 from controller.ownership.formerowner import noted_owner
 from controller.ownership.recyclestate import (
     RecycleState,
@@ -82,7 +82,13 @@ def _run(arguments: argparse.Namespace, servers: Servers, directory: Directory) 
     for entry, state in recycled_entries(entries, settings):
         if not (state.held or state.is_locked_out):
             loss = describe_coming_loss(entry, state)
-            complain(printable(f"{describe_recycled(entry, state)} is not held: {loss}."))
+            complain(
+                printable(
+                    f"The deletion of {describe_recycled(entry, state)} goes ahead without a "
+                    f"confirmation: {loss}. To keep it, apply {kind_of(entry).kind} "
+                    f"{state.owner_attr.key} again before then."
+                )
+            )
     if retained:
         disable = folder_command(
             "disable", name_or_placeholder(retained), instance=settings.instance
@@ -104,8 +110,9 @@ def _retained_with(held: Sequence[Held], directory: Directory, settings: Setting
     the held deletions are confirmed. Accounts that are already locked out are not returned.
     """
     users = [each for each in directory.users if noted_owner(each) and not seems_locked_out(each)]
-    moments = {state.deleted_at for _, state in held}
-    return sorted({name_of(e) for at in moments for _, e in deleted_near(settings, users, at)})
+    deletions = {(state.deleted_at, state.owner_attr.namespace) for _, state in held}
+    near = (deleted_near(settings, users, moment, namespace) for moment, namespace in deletions)
+    return sorted({name_of(user) for found in near for _, user in found})
 
 
 def _list_foreign(foreign: Sequence[Held], servers: Servers) -> None:

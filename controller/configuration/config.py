@@ -15,7 +15,13 @@ from typing import Any, Final
 from controller.api import DEFAULT_INSTANCE
 from controller.configuration import values
 from controller.configuration.contradictions import Found, Mistake, contradictions, misspellings
-from controller.configuration.values import Address, Adoption, LogFormat, LogLevel
+from controller.configuration.values import (
+    Address,
+    Adoption,
+    LogFormat,
+    LogLevel,
+    MassDeletionScope,
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -225,6 +231,15 @@ class Config:
         "the deletions are held until you confirm them. Deleting the last admin is held too. "
         "0 switches this off.",
         default="0",
+        refuses_near_names=False,
+    )
+    lldap_mass_deletion_scope: MassDeletionScope = setting(
+        values.choice(MassDeletionScope),
+        "Which deletions count together towards `LLDAP_MASS_DELETION_THRESHOLD`: those of the "
+        "whole `Cluster`, or those of one `Namespace`. With `Namespace`, one team's deletions do "
+        "not hold another team's, but a prune that stays below the threshold in each namespace is "
+        "not held.",
+        default="Cluster",
         refuses_near_names=False,
     )
     lldap_recreate_deleted_accounts: bool = setting(

@@ -6,7 +6,7 @@ from typing import Self
 
 from controller.configuration.config import Config, ConfigError
 from controller.configuration.contradictions import contradictions
-from controller.configuration.values import Adoption
+from controller.configuration.values import Adoption, MassDeletionScope
 from lldap.names import user_key
 
 # A Deployment's Pod is named DEPLOYMENT-HASH-RANDOM. Both suffixes consist of these characters.
@@ -37,6 +37,7 @@ class Settings:
     deletion_delay_seconds: float = 0.0
     recycle_bin_seconds: float = 0.0
     mass_deletion_threshold: int = 0
+    mass_deletion_scope: MassDeletionScope = MassDeletionScope.CLUSTER
     mass_deletion_seconds: float | None = None
     """The time window within which deletions count towards `mass_deletion_threshold`.
 
@@ -76,6 +77,7 @@ class Settings:
             deletion_delay_seconds=config.lldap_deletion_delay_seconds,
             recycle_bin_seconds=config.lldap_recycle_bin_seconds,
             mass_deletion_threshold=config.lldap_mass_deletion_threshold,
+            mass_deletion_scope=config.lldap_mass_deletion_scope,
             recreate_deleted_accounts=config.lldap_recreate_deleted_accounts,
             deployment=_deployment(config),
         )

@@ -59,6 +59,13 @@ class Adoption(StrEnum):
     NEVER = "Never"
 
 
+class MassDeletionScope(StrEnum):
+    """Which deletions the guard against mass deletion counts together."""
+
+    CLUSTER = "Cluster"
+    NAMESPACE = "Namespace"
+
+
 class LogLevel(StrEnum):
     """The lowest level at which the operator's own log records are written."""
 

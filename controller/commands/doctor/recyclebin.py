@@ -28,7 +28,7 @@ from controller.ownership.recyclestate import (
     recycled_entries,
 )
 from controller.ownership.status import OwnershipStatus
-from controller.reconcilers.recyclebin.massdeletion import is_kept_by_hold
+from controller.reconcilers.recyclebin.massdeletion import counted_in, is_kept_by_hold
 from lldap import User
 
 _SUBJECT = "recycle bin"
@@ -55,15 +55,7 @@ def check_recycle_bin(site: Inventory, findings: DoctorFindings) -> None:
             findings.attention(
                 "held deletions", f"{describe_recycled(*each)}: {describe_coming_loss(*each)}", fix
             )
-    lost = [state.name for entry, state in found if _has_lost_password(entry, state, site.now)]
-    if 0 < settings.mass_deletion_threshold <= len(lost):
-        findings.attention(
-            "many deletions",
-            f"within a day, {len(lost)} accounts were deleted without confirmation and are locked "
-            f"out: {join_names(lost)}",
-            "if that was a mistake, apply their files again, and give them new passwords. "
-            "Otherwise this finding ends after a day",
-        )
+    _check_many_lock_outs(site, found, findings)
     going = [each for each in found if not each[1].held]
     to_purge = {
         kind: name_or_placeholder(
@@ -92,6 +84,27 @@ def check_recycle_bin(site: Inventory, findings: DoctorFindings) -> None:
             findings.note(_SUBJECT, describe_stay(entry, other), fix)
     if settings.recycle_bin_seconds and not any(map(recycle_state, site.entries)):
         findings.ok(_SUBJECT, "it is empty")
+
+
+def _check_many_lock_outs(
+    site: Inventory, found: list[tuple[Entry, RecycleState]], findings: DoctorFindings
+) -> None:
+    """Report a prune that was too slow for a hold, but has destroyed as many passwords in a day."""
+    by_scope: dict[str | None, list[str]] = {}
+    for entry, state in found:
+        if _has_lost_password(entry, state, site.now):
+            scope = counted_in(site.settings, state.owner_attr.namespace)
+            by_scope.setdefault(scope, []).append(state.name)
+    for namespace, lost in by_scope.items():
+        if 0 < site.settings.mass_deletion_threshold <= len(lost):
+            where = f" of the namespace {namespace}" if namespace else ""
+            findings.attention(
+                "many deletions",
+                f"within a day, {len(lost)} accounts{where} were deleted without confirmation and "
+                f"are locked out: {join_names(lost)}",
+                "if that was a mistake, apply their files again, and give them new passwords. "
+                "Otherwise this finding ends after a day",
+            )
 
 
 def _describe_wait(

@@ -76,6 +76,18 @@ def test_plan_counts_recent_deletions_toward_mass_deletion_threshold(bed):
     assert "held until" not in planning.plan(bed, [BOSS, group("staff")], "--prune")[1]
 
 
+@pytest.mark.parametrize(("scope", "is_held"), [("Cluster", True), ("Namespace", False)])
+def test_plan_counts_deletions_of_other_namespaces_only_with_cluster_scope(bed, scope, is_held):
+    bed.user("app", namespace="apps")
+    wait(bed)
+    bed.delete(USER, "app", "apps")
+    wait(bed)
+    files = [BOSS, group("staff"), user(PEOPLE[0])]
+    said = planning.plan(bed, files, "--prune", f"--lldap-mass-deletion-scope={scope}")[1]
+    assert "ben" in said
+    assert ("held until" in said) is is_held
+
+
 @pytest.mark.parametrize(
     "spec", [None, {"disabled": True}, {"groups": []}, {"expiresAt": "2999-01-01"}], ids=str
 )

@@ -45,6 +45,7 @@ def everything(folder):
         "LLDAP_DELETION_DELAY_SECONDS": "2m",
         "LLDAP_RECYCLE_BIN_SECONDS": "7d",
         "LLDAP_MASS_DELETION_THRESHOLD": "3",
+        "LLDAP_MASS_DELETION_SCOPE": "Namespace",
         "LLDAP_RECREATE_DELETED_ACCOUNTS": "false",
         "LLDAP_POLL_SECONDS": "0",
         "RESYNC_SECONDS": "0",

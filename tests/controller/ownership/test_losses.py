@@ -52,7 +52,7 @@ def test_deletion_held_warning_says_confirming_destroys_password_and_memberships
     delete(bed, USER, *PEOPLE)
     delete(bed, GROUP, "staff")
     said = " ".join(warnings(bed, "DeletionHeld"))
-    assert all(f"{loss} when you confirm" in said for loss in (PASSWORD, MEMBERS))
+    assert all(f"{loss} when an admin confirms" in said for loss in (PASSWORD, MEMBERS))
 
 
 @both_kinds

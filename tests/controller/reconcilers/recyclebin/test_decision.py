@@ -95,12 +95,12 @@ def deleted(seconds, cluster="here", **more):
 def test_mass_deletion_is_detected_when_threshold_is_reached_within_deletion_delay(
     seconds, is_many
 ):
-    assert is_among_many(RULES, map(deleted, seconds), NOW) is is_many
+    assert is_among_many(RULES, map(deleted, seconds), recycle_state(deleted(0))) is is_many
 
 
 def test_deleted_near_excludes_old_confirmed_and_other_cluster_deletions():
     entries = [deleted(-119), deleted(-120), deleted(0, is_confirmed=True), deleted(0, "there")]
-    assert [each for _, each in deleted_near(RULES, entries, NOW)] == entries[:1]
+    assert [each for _, each in deleted_near(RULES, entries, NOW, "people")] == entries[:1]
 
 
 @pytest.mark.parametrize(("seconds", "is_kept"), [(119, True), (120, False)])
