@@ -94,8 +94,13 @@ _RESULTS: Final = frozenset(ResetResult)
 class PasswordRecord:
     """The parsed value of the lldap attribute `kubernetes-password-state`.
 
-    An example is `first by=<uid> date=<time> key=<fingerprint>`. Unknown `name=value` pairs, such
-    as those of a newer operator release, are ignored on reading and dropped on writing.
+    The stored text is the stage, followed by a word `name=value` for each field that is not empty.
+    An example is `first by=<uid> date=<time> key=<fingerprint>`. Each word has its field's name,
+    except that `disabled_by` is stored as `disabled`, and `is_undated` as `dates=no`. Commas
+    separate the values of `resets`.
+
+    Unknown words, such as those of a newer operator release, are ignored on reading and dropped on
+    writing.
     """
 
     stage: Stage
