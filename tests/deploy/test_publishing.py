@@ -14,6 +14,7 @@ import yaml
 from controller.version import VERSION
 from tests.compat.released.commits import NO_HISTORY
 from tests.support.docpages import DOCS, ROOT, blocks, saved_file
+from tests.support.makefile import makefile_text
 
 WORKFLOWS = sorted((ROOT / ".github" / "workflows").glob("*.yaml"))
 
@@ -57,7 +58,7 @@ def test_install_steps_in_release_notes_match_the_manual():
 
 @pytest.mark.parametrize("path", WORKFLOWS, ids=lambda path: path.stem)
 def test_workflows_use_only_repo_commands_pinned_actions_and_minimal_permissions(path):
-    targets = re.findall(r"^([a-z-]+):", (ROOT / "Makefile").read_text(), re.MULTILINE)
+    targets = re.findall(r"^([a-z-]+):", makefile_text(ROOT), re.MULTILINE)
     workflow = yaml.safe_load(path.read_text())
     assert workflow["permissions"] == {"contents": "read"}
     for name, job in workflow["jobs"].items():

@@ -12,6 +12,7 @@ from controller.version import VERSION
 from tests.docs.inline import ELSEWHERE, FILLED, PLUGIN, commands, kubectl_commands
 from tests.support.bed import Bed
 from tests.support.docpages import DEVELOPER_READMES, ROOT, blocks
+from tests.support.makefile import makefile_text
 
 # These required arguments are added when a sentence mentions a command without any arguments.
 NEEDED = {"disable": ["bob"], "import-bootstrap": ["bootstrap"], "release": ["--all"]}
@@ -28,7 +29,7 @@ BESIDE = [ROOT / "README.md", ROOT / "CONTRIBUTING.md", *DEVELOPER_READMES]
 
 
 def test_documented_make_targets_exist_in_makefile():
-    makefile = (ROOT / "Makefile").read_text()
+    makefile = makefile_text(ROOT)
     targets = set(re.findall(r"^([a-z-]+):.*##", makefile, flags=re.MULTILINE))
     named = {command.split()[1] for command in commands("make")}
     for page in BESIDE:

@@ -17,6 +17,7 @@ from pathlib import Path
 import requests
 
 from tests.support.fastyaml import parse_manifests
+from tests.support.makefile import makefile_text
 
 API = "/apis/lldap-operator.lukidoescode.com"
 ROUTES = {
@@ -36,7 +37,7 @@ def commands():
     for file in (*Path("controller").rglob("*.py"), *Path("sandbox").rglob("*.py")):
         if '__name__ == "__main__"' in file.read_text():
             yield f"python -m {'.'.join(file.with_suffix('').parts)}".removesuffix(".__main__")
-    for target, text in re.findall(r"(?m)^([a-z-]+):(.*(?:\n\t.*)*)", Path("Makefile").read_text()):
+    for target, text in re.findall(r"(?m)^([a-z-]+):(.*(?:\n\t.*)*)", makefile_text(Path())):
         yield f"make {target}"
         for variable in re.findall(r"\b[A-Z]+=", text.partition("\n")[0]):
             yield f"make {target} {variable}"

@@ -1,0 +1,41 @@
+##@ Measurements
+
+BENCH := build/bench-venv
+
+$(BENCH)/.set-up: $(LOCKS) requirements/bench.lock
+	@$(PYTHON) -m venv --clear $(BENCH)
+	@$(BENCH)/bin/python $(INSTALL) --require-hashes $(^:%=-r %)
+	@touch $@
+
+bench: $(BENCH)/.set-up ## run every benchmark scenario; COUNT=, ONLY= (needs KUBEBUILDER_ASSETS; see docs/benchmarks.md)
+	$(BENCH)/bin/python -m benchmarks quick $(if $(COUNT),--count $(COUNT)) $(if $(ONLY),--only '$(ONLY)')
+
+bench-targets: $(BENCH)/.set-up ## run only the benchmarks for the tables in docs/benchmarks.md and docs/performance.md; COUNT=, ONLY=
+	$(BENCH)/bin/python -m benchmarks targets $(if $(COUNT),--count $(COUNT)) $(if $(ONLY),--only '$(ONLY)')
+
+bench-polling: $(BENCH)/.set-up ## measure the polling of lldap, also with large directories; COUNT=, ONLY=
+	$(BENCH)/bin/python -m benchmarks polling $(if $(COUNT),--count $(COUNT)) $(if $(ONLY),--only '$(ONLY)')
+
+bench-costs: $(BENCH)/.set-up ## compare the cost per user with the last release and with kopf; COUNT=, ONLY=
+	$(BENCH)/bin/python -m benchmarks costs $(if $(COUNT),--count $(COUNT)) $(if $(ONLY),--only '$(ONLY)')
+
+bench-memory: $(BENCH)/.set-up ## measure the peak memory with 9,000 users in three groups each; COUNT=100 makes it 900
+	$(BENCH)/bin/python -m benchmarks memory $(if $(COUNT),--count $(COUNT))
+
+bench-bootstrap: $(BENCH)/.set-up ## compare with lldap's bootstrap.sh; BOOTSTRAP= and SET_PASSWORD= are paths; COUNT=
+	$(BENCH)/bin/python -m benchmarks.bootstrap --script '$(BOOTSTRAP)' --set-password '$(SET_PASSWORD)' $(if $(COUNT),--count $(COUNT))
+
+bench-validate: $(READY_TO_RUN) ## measure the speed of `validate` (takes a minute)
+	$(BIN)/python -m benchmarks.validating
+
+bench-plan: $(STAMP) ## compare the CPU time of `plan` for 1,000 new users with the last release, or with the checkout in AGAINST=
+	$(BIN)/python -m benchmarks.planning $(if $(AGAINST),--against $(AGAINST))
+
+bench-full: $(BENCH)/.set-up ## run every benchmark scenario, also with 10,000 and 50,000 objects (takes hours)
+	$(BENCH)/bin/python -m benchmarks full
+
+size: $(STAMP) ## count the lines of code of the sandbox, which should stay smaller than the product
+	$(BIN)/python -m hack.sandbox_figures
+
+sandbox: $(STAMP) ## measure the sandbox's size, its start-up time, and its speed with 10,000 users
+	$(BIN)/python -m hack.sandbox_figures --speed
