@@ -24,7 +24,7 @@ $(READY_TO_RUN): $(LOCKS)
 	@$(BIN)/python $(INSTALL) --require-hashes $(LOCKS:%=-r %)
 	@touch $@
 
-$(STAMP): $(READY_TO_RUN) requirements/dev.lock setup.cfg pyproject.toml
+$(STAMP): $(READY_TO_RUN) requirements/dev.lock setup.cfg setup.py pyproject.toml
 	@echo "Installing the tools for tests into $(VENV), once"
 	@$(BIN)/python $(INSTALL) --require-hashes -r requirements/dev.lock
 	@$(BIN)/python $(INSTALL) --no-build-isolation --editable .

@@ -37,9 +37,15 @@ def run(*command, cwd, **environ):
 
 @pytest.fixture(scope="module")
 def wheel(tmp_path_factory):
-    """Build the wheel offline from a copy of the sources, and return its path."""
+    """Build the wheel offline from a copy of the sources, and return its path.
+
+    The copy has the leftovers of a build of another version in build/lib.
+    """
     source, dist = tmp_path_factory.mktemp("source"), tmp_path_factory.mktemp("dist")
     copy_sources(source)
+    (source / "build/lib/controller").mkdir(parents=True)
+    for name in ("removed.py", "version.py"):
+        (source / "build/lib/controller" / name).write_text('VERSION = "stale"\n')
     done = run(
         sys.executable, "-m", "pip", "wheel", "--no-deps", "--no-build-isolation", "--no-index",
         "--wheel-dir", dist, source, cwd=dist,
@@ -51,7 +57,7 @@ def wheel(tmp_path_factory):
 
 def copy_sources(target):
     """Copy the files that the wheel is built from, without leftovers of earlier builds."""
-    for name in ("setup.cfg", "pyproject.toml", "README.md", "LICENSE"):
+    for name in ("setup.cfg", "setup.py", "pyproject.toml", "README.md", "LICENSE"):
         shutil.copy(ROOT / name, target)
     for package in PACKAGES:
         ignored = shutil.ignore_patterns("__pycache__")
@@ -103,6 +109,13 @@ def test_wheel_contains_all_modules_data_files_and_entry_points(wheel):
     assert "lldap-operator = controller.__main__:main" in scripts
     assert "kubectl-lldap = controller.__main__:plugin" in scripts
     assert "lldap-operator-sandbox = sandbox.cli:main" in scripts
+
+
+@pytest.mark.slow
+def test_wheel_contains_nothing_that_an_earlier_build_left_in_build_lib(wheel):
+    with zipfile.ZipFile(wheel) as archive:
+        assert "controller/removed.py" not in archive.namelist()
+        assert VERSION in archive.read("controller/version.py").decode()
 
 
 @pytest.mark.slow
