@@ -103,3 +103,9 @@ def test_release_check_fails_when_public_name_is_not_recorded():
     check({"python": lambda: released("python")})
     with pytest.raises(SystemExit, match="workqueue:Stack"):
         check({"python": lambda: ["workqueue:Stack()"]})
+
+
+def test_release_check_requires_new_make_targets_only_if_users_run_them():
+    check({"commands": lambda: ["make bench-new", "make mutants NEW="]})
+    with pytest.raises(SystemExit, match="make publish NEW="):
+        check({"commands": lambda: ["make publish NEW="]})
