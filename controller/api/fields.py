@@ -123,7 +123,8 @@ class Rule:
     value of the `Object` that lists the rule. For `holds`, nulls are removed and defaults are
     filled in. `holds` is not called if a field that `expression` reads is already invalid.
 
-    `field` is the name of the field that the error points to.
+    `field` is the name of the field that the error points to. The reference page shows `summary`
+    in place of `message` if it is set, and lists rules with the same summary only once.
     """
 
     field: str
@@ -131,6 +132,7 @@ class Rule:
     holds: Callable[[Mapping[str, Any]], bool]
     message: str
     reason: Reason = "FieldValueInvalid"
+    summary: str = ""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

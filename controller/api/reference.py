@@ -1,11 +1,29 @@
 """Renders the Markdown reference pages of the four kinds and of the labels and annotations."""
 
 from collections.abc import Iterator, Sequence
+from typing import Final
 
 from controller.api.fields import Array, Boolean, Field, Integer, Kind, Map, Object, String, Type
 from controller.api.names import API_VERSION, CATEGORY, METADATA
 from controller.api.usage import USAGE
 from controller.api.user import LLDAP_USER
+
+# Only the operator reads these status fields, so the pages name them without a description.
+_INTERNAL_STATUS: Final = frozenset(
+    {
+        "server",
+        "seal",
+        "grants",
+        "grantsSeal",
+        "grantsAccess",
+        "keptAtGeneration",
+        "disabledBySeal",
+        "passwordRevokedDate",
+        "passwordServerKey",
+        "passwordInvalidDate",
+        "passwordResets",
+    }
+)
 
 
 def kind_page(kind: Kind) -> str:
@@ -79,9 +97,10 @@ def _status(kind: Kind) -> Iterator[str]:
     fields inside a condition are left out, because reasons.md lists them.
     """
     of_user = () if kind is LLDAP_USER else LLDAP_USER.status.fields
-    if shared := [f"`{each.name}`" for each in kind.status.fields if each in of_user]:
+    public = [each for each in kind.status.fields if each.name not in _INTERNAL_STATUS]
+    if shared := [f"`{each.name}`" for each in public if each in of_user]:
         yield f"These fields are as in an [LldapUser](lldapuser.md#status): {', '.join(shared)}."
-    own = Object(fields=tuple(each for each in kind.status.fields if each not in of_user))
+    own = Object(fields=tuple(each for each in public if each not in of_user))
     rows = [
         (f"`{path}`<br>{_type(field.type)}", field.description)
         for path, field in _walk(own)
@@ -89,6 +108,11 @@ def _status(kind: Kind) -> Iterator[str]:
     ]
     if rows:
         yield table(("field", "description"), rows)
+    if internal := [f"`{each.name}`" for each in kind.status.fields if each not in public]:
+        yield (
+            "`kubectl explain` describes the fields that the operator keeps for its own use: "
+            f"{', '.join(internal)}."
+        )
 
 
 def _walk(kind: Type, path: str = "") -> Iterator[tuple[str, Field]]:
@@ -158,15 +182,15 @@ def _type_limits(kind: Type) -> Iterator[str]:
 def _rules(kind: Object) -> list[str]:
     nested = [(f"{path}[].", f.type.items) for path, f in _walk(kind) if isinstance(f.type, Array)]
     lines = [
-        f"- `{path}{rule.field}`: {rule.message}."
+        f"- `{path}{rule.field}`: {rule.summary or rule.message}."
         for path, inner in [("", kind), *nested]
         if isinstance(inner, Object)
         for rule in inner.rules
     ]
     return (
         [
-            "The API server also checks these rules, with these messages:",
-            "\n".join(lines),
+            "The API server also checks these rules:",
+            "\n".join(dict.fromkeys(lines)),
         ]
         if lines
         else []

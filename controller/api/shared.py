@@ -10,6 +10,7 @@ from controller.api.names import (
     CONDITION_TYPES,
     DELETION_ATTRIBUTES,
     GRANTS_ATTRIBUTE,
+    OPERATOR_ATTRIBUTES,
     OWNER_ATTRIBUTE,
     PASSWORD_ATTRIBUTE,
     READY,
@@ -285,13 +286,19 @@ def cel_list(names: Iterable[str]) -> str:
     return "[" + ", ".join(f"'{name}'" for name in sorted(names)) + "]"
 
 
-def _not_in(names: tuple[str, ...], message: str) -> Rule:
+def _not_in(names: tuple[str, ...], message: str, summary: str = "") -> Rule:
     return Rule(
         field="name",
         expression=f"!(self.name.lowerAscii() in {cel_list(names)})",
         holds=lambda entry: entry["name"].lower() not in names,
         message=message,
+        summary=summary,
     )
+
+
+def _set_by_operator(names: tuple[str, ...], subject: str) -> Rule:
+    summary = f"the operator sets {', '.join(OPERATOR_ATTRIBUTES)}: remove the entry"
+    return _not_in(names, f"the operator sets {subject}: remove the entry", summary)
 
 
 def _names_differ(spec: Mapping[str, Any]) -> bool:
@@ -321,10 +328,10 @@ def attributes(
     rules = (
         _not_in(fields, f"set {instead} instead of an attribute named {' or '.join(fields)}"),
         _not_in(read_only, f"lldap itself sets {', '.join(read_only)}: remove the entry"),
-        _not_in((OWNER_ATTRIBUTE,), f"the operator sets {OWNER_ATTRIBUTE}: remove the entry"),
-        _not_in((GRANTS_ATTRIBUTE,), f"the operator sets {GRANTS_ATTRIBUTE}: remove the entry"),
-        _not_in((PASSWORD_ATTRIBUTE,), f"the operator sets {PASSWORD_ATTRIBUTE}: remove the entry"),
-        _not_in(DELETION_ATTRIBUTES, "the operator sets this attribute: remove the entry"),
+        _set_by_operator((OWNER_ATTRIBUTE,), OWNER_ATTRIBUTE),
+        _set_by_operator((GRANTS_ATTRIBUTE,), GRANTS_ATTRIBUTE),
+        _set_by_operator((PASSWORD_ATTRIBUTE,), PASSWORD_ATTRIBUTE),
+        _set_by_operator(DELETION_ATTRIBUTES, "this attribute"),
     )
     entry = Object(fields=(_ENTRY_NAME, _ENTRY_VALUE), rules=rules)
     return Field(

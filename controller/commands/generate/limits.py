@@ -51,7 +51,10 @@ _SECTIONS: Final[dict[str, tuple[str, dict[str, str]]]] = {
         {
             "a user's password": _size(passwords.MAX_BYTES),
             "`includeGroups`": f"{MAX_INCLUDE_DEPTH} levels",
-            "on MariaDB: one attribute, also a photo, or the record of some 400 groups": "64 KiB",
+            "on MariaDB: one attribute, also a photo": "64 KiB",
+            "on MariaDB: an account's [grants](access.md#the-record-of-grants)": (
+                "400 to 600, with short group names"
+            ),
         },
     ),
     "Notes in lldap": (

@@ -4,7 +4,6 @@ from controller.api import KINDS
 from controller.api.reasons import Reason, Rule
 from controller.api.reference import table
 from controller.configuration.config import VARIABLES, Variable, flag_of
-from controller.harness.events import EVENTS_A_SECOND, MAX_UNSENT
 from controller.telemetry.events import EventReason
 from controller.telemetry.metrics import Metrics
 
@@ -63,14 +62,14 @@ client-go and controller-runtime have the same metric, it has the same name. The
 usual `process_…` metrics. A histogram `x` is exported as `x_bucket`, `x_sum` and `x_count`.
 [Monitoring](../run/monitoring.md) has alerts and a dashboard."""
 
-EVENTS_HEAD = f"""# Events
+EVENTS_HEAD = """# Events
 
 `kubectl describe` and `kubectl get events` show what the operator did. If an event repeats within
 half an hour, the operator raises its count, up to ten minutes later. If the operator's Role lacks
 `patch` on events, each repeat is a new event instead, and warnings repeat every ten minutes.
 
-The operator sends {EVENTS_A_SECOND} events per second, and queues up to {MAX_UNSENT:,}. Beyond
-that the oldest are lost, and `lldap_operator_events_total` counts them as `dropped`.
+If [too many events](limits.md#messages) wait to be sent, the oldest are lost, and
+`lldap_operator_events_total` counts them as `dropped`.
 
 A failure is a Warning with the [reason](reasons.md) of the object. These are the other events:"""
 
