@@ -44,6 +44,6 @@ def on_page_markdown(markdown: str, page: Page, config: MkDocsConfig, **_: Files
 
 
 def _section(runbook: Path) -> str:
-    """Return a runbook one level down. Its three parts get no anchors, as all have the same."""
+    """Return a runbook one level down. Its parts get no anchors, as their headings repeat."""
     text = runbook.read_text(encoding="utf-8")
     return "#" + re.sub(r"^## (.*)", r"**\1**", text, flags=re.MULTILINE)

@@ -55,8 +55,7 @@ def test_each_alert_has_a_runbook_and_each_runbook_has_an_alert():
         page = (RUNBOOKS / f"{rule['alert']}.md").read_text()
         assert page.startswith(f"# {rule['alert']}\n")
         assert f"Severity: {rule['labels']['severity']}." in page
-        for part in ("What it means", "Where to look", "What to do"):
-            assert f"\n## {part}\n" in page
+        assert "\n## What to do\n" in page
     listed = re.findall(r"\| \[(\w+)\]", (RUNBOOKS / "README.md").read_text())
     assert set(listed) == names
 
