@@ -49,7 +49,7 @@ class StolenLoginPage:
     stop = _step("--replicas=0")
     write_statements = _step("jwt_refresh_storage")
     in_postgresql = _step("psql")
-    sqlite_pod = _text(_STOLEN, "kind: Pod")
+    sqlite_pod = (DOCS / "examples/sqlite/sqlite-pod.yaml").read_text()
     in_sqlite = _step("import sqlite3")
     start = _step("--replicas=1")
     replace_password = _step("patch secret")

@@ -9,6 +9,7 @@ import yaml
 from controller.api import API_VERSION
 from controller.api.names import OPERATOR_ATTRIBUTES
 from sandbox.apiserver.app import ApiServer
+from tests.docs.recoveries import StolenLoginPage
 from tests.support.bed import Bed
 from tests.support.directory import Directory
 from tests.support.docpages import DOCS
@@ -19,7 +20,17 @@ from tests.support.permissions import sandbox_access
 
 FOLDER = DOCS / "examples"
 # gitops/ is validated by the commands of guides/gitops.md, and synced by `make gitops-test`.
-FOLDERS = {"kyverno", "attributes", "hook-operator", "gitops", "posix", "rotation"}
+# test_plan_repositories.py runs github/, and `make cluster-test` runs sqlite/.
+FOLDERS = {
+    "kyverno",
+    "attributes",
+    "hook-operator",
+    "gitops",
+    "posix",
+    "rotation",
+    "github",
+    "sqlite",
+}
 
 
 def documents(path):
@@ -149,3 +160,11 @@ def test_rotation_example_updates_lldap_password_when_secret_changes(bed):
         assert bed.ready("LldapUser", "grafana", "default") == ("True", "Verified")
         assert bed.login("grafana", password.decode()) == 200
     assert bed.login("grafana", "made-first") == 401
+
+
+def test_commands_for_a_stolen_login_name_the_example_pod_and_its_volume():
+    pod = yaml.safe_load(StolenLoginPage.sqlite_pod)
+    (mount,) = pod["spec"]["containers"][0]["volumeMounts"]
+    commands = StolenLoginPage.in_sqlite.commands
+    assert "kubectl -n {namespace} exec -i {name} ".format(**pod["metadata"]) in commands
+    assert f"file:{mount['mountPath']}/users.db" in commands

@@ -67,7 +67,8 @@ case "$1" in
   build) [ "${@: -1}" = - ] || [ -f "${@: -1}/Dockerfile" ] && echo "$3" >> ~/images; exit ;;
   push) exec grep -qxF "$2" ~/images ;;
 esac
-while [[ "$1" != lldap-operator:* ]]; do shift; done
+# The manual builds the image only under a name that begins with a registry.
+while [[ "$1" != */lldap-operator:* ]]; do shift || exit; done
 shift
 IN_THE_IMAGE=1 exec lldap-operator "$@"
 """,

@@ -15,7 +15,7 @@ from controller.api import API_VERSION, GROUP, VERSION
 from sandbox.lldap.http import LldapServer
 from tests.support import appliers
 from tests.support.bed import ADMIN_PASSWORD, HASH_KEY
-from tests.support.docpages import DOCS, ROOT, blocks
+from tests.support.docpages import DOCS, ROOT
 from tests.support.envtest import wait_until
 from tests.support.helm import HELM, helm
 from tests.support.kustomize import DEPLOY, KUBECTL, NO_KUBECTL, build
@@ -219,8 +219,7 @@ def test_plan_matches_result_of_helm_upgrade(checkout, cluster, crds):
 @pytest.mark.slow
 @pytest.mark.envtest
 def test_ci_job_from_guide_succeeds_once_plan_role_is_bound(checkout, cluster, crds, tmp_path):
-    page = DOCS / "guides/validate-and-plan.md"
-    workflow = next(each.text for each in blocks(page) if "pull_request" in each.text)
+    workflow = (DOCS / "examples/github/lldap-plan.yml").read_text()
     step = next(s for s in yaml.safe_load(workflow)["jobs"]["plan"]["steps"] if "run" in s)
     (tmp_path / "bin/lldap-operator").write_text(f'#!/bin/sh\n{sys.executable} -m controller "$@"')
     (tmp_path / "bin/lldap-operator").chmod(0o755)
