@@ -124,8 +124,9 @@ METADATA: Final = {
         "operator creates the account again. `kubectl lldap recreate NAME` sets it."
     ),
     SUCCESSOR_ANNOTATION: (
-        "Annotation of an LldapUser or LldapGroup, `namespace/name`: the only object that takes "
-        "over the account or group when this one is deleted."
+        "Annotation of an LldapUser or LldapGroup, `namespace/name`: the object that takes "
+        "over the account or group when this one is deleted. If that object does not exist, an "
+        "object that needs no annotation can still take over."
     ),
     USER_LABEL: (
         "Label of an LldapMembership generated for `spec.groups`: the name of its LldapUser. A "

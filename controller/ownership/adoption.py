@@ -3,7 +3,7 @@
 import enum
 from collections.abc import Callable
 
-from controller.api import LLDAP_GROUP, DeletionPolicy, webui
+from controller.api import LLDAP_GROUP, webui
 from controller.api.commands import invite_command
 from controller.api.names import OWNER_ATTRIBUTE
 from controller.api.reasons import Reason
@@ -40,7 +40,7 @@ from controller.ownership.returning import (
     other_person_error,
     rebuild_advice,
 )
-from controller.ownership.transfer import Transfers, how_to_move
+from controller.ownership.transfer import Transfers, how_to_move, successor_key
 
 _WAIT_FOR_DELETION = "That object is being deleted: wait, or see what its condition Ready says"
 
@@ -238,36 +238,46 @@ class AdoptionRules:
                 "this object changes nothing. Unless an operator of that instance still serves it, "
                 f"release it, with LLDAP_URL set: {moved_command(owner_attr.instance, resource)}",
             )
+        where = f" of cluster {owner_attr.cluster}, instance {owner_attr.instance}"
         advice = "Delete one of the two objects"
-        if foreign and owner_attr.instance == self._settings.instance:
+        if (owner := self._ownership.owner(entry)) is not None:
+            where = ""
+            advice = self._advise_competitor(resource, entry, owner)
+        elif foreign and owner_attr.instance == self._settings.instance:
             rebuild = rebuild_advice(owner_attr)
             advice = f"{rebuild}. If that cluster still runs, delete one of the two objects"
-        owner = self._ownership.owner(entry)
-        if owner is not None and owner.deleting:
-            advice = _WAIT_FOR_DELETION
-        if owner is not None and not self._transfers.may_inherit(owner, resource):
-            advice = self._how_to_move(resource, entry, owner)
-        is_of_other_team = not foreign and owner_attr.namespace != resource.namespace
-        if is_of_other_team and advice is not _WAIT_FOR_DELETION:
-            other_way = f". {advice}" if owner is not None else ""
-            advice = _choose_another_name(resource) + other_way
+        elif not foreign and owner_attr.namespace != resource.namespace:
+            advice = _choose_another_name(resource)
         return fail(
             Reason.CONFLICT,
-            f"{label} belongs to {resource.kind} {owner_attr.key} of cluster {owner_attr.cluster}, "
-            f"instance {owner_attr.instance}: {resource.key} changes nothing. {advice}",
+            f"{label} belongs to {resource.kind} {owner_attr.key}{where}: {resource.key} changes "
+            f"nothing. {advice}",
             after=self.retry_after(entry),
         )
 
-    def _how_to_move(self, resource: Resource, entry: Entry, owner: Resource) -> str:
-        """Return what the owner of the other object can do to move or share its lldap entry."""
+    def _advise_competitor(self, resource: Resource, entry: Entry, owner: Resource) -> str:
+        """Return the advice for an object whose lldap entry belongs to `owner`, in this cluster."""
         is_group = kind_of(entry) is LLDAP_GROUP
-        advice = f"To move it here, have its owner {how_to_move(resource)} there, then delete it"
-        if self._ownership.deletion_policy(owner, entry) is DeletionPolicy.DELETE:
-            lost = "members" if is_group else "password"
-            advice += f"; otherwise it is deleted in lldap, with its {lost}"
+        thing = "group" if is_group else "account"
+        may_inherit = self._transfers.may_inherit(owner, entry, resource)
+        if may_inherit and owner.deleting:
+            return _WAIT_FOR_DELETION
+        if may_inherit and successor_key(owner) == resource.key:
+            return (
+                f"This object is the named successor, and gets the {thing} when {owner.key} is "
+                "deleted"
+            )
+        if may_inherit and owner.namespace == resource.namespace:
+            return "Delete one of the two objects"
+        advice = _choose_another_name(resource)
+        if may_inherit:
+            return f"{advice}. Delete one of the two objects"
         if is_group:
-            advice += f". To share it, have {resource.namespace} added to its allowedNamespaces"
-        return advice
+            advice += f". To share the group, have {resource.namespace} added to allowedNamespaces"
+        return (
+            f"{advice}. To move the {thing} here instead, {owner.key} must get "
+            f"{how_to_move(resource)} before that object is deleted"
+        )
 
     def _not_adopted_error(self, resource: Resource, entry: Entry) -> ReasonedError:
         settings = self._settings

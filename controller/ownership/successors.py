@@ -7,6 +7,7 @@ so it could miss a successor that was just created.
 import re
 import threading
 from collections.abc import Callable
+from functools import partial
 from typing import NamedTuple
 
 from controller.api import Kind
@@ -61,25 +62,27 @@ class LiveSuccessors:
         # The recent results of list requests, by kind and namespace.
         self._lists: dict[tuple[str, str], _Listed] = {}
 
-    def find(
-        self, owner: Resource, entry: Entry, excludes: Excludes, *, overdue_seconds: float
-    ) -> str | None:
+    def find(self, owner: Resource, entry: Entry, *, overdue_seconds: float) -> str | None:
         """Return `namespace/name` of an object that would take over the owner's entry, or None.
 
-        If the owner's annotation names a successor, only that object is checked. Otherwise the
-        owner's namespace is searched, unless the deletion delay is 0. Errors of the REST client are
-        raised.
+        The named successor is checked first. Then the owner's namespace is searched, unless the
+        deletion delay is 0. Errors of the REST client are raised.
         """
-        kind = kind_of(owner)
-        lldap_name = name_of(entry)
-        if self._transfers.invitation(owner):
-            return self.find_named(kind, self.named_key(owner), lldap_name, excludes)
+        if named := self.find_named_by(owner, entry):
+            return named
         if not self._settings.deletion_delay_seconds:
             # Without a deletion delay, only a successor that was created before the owner was
             # deleted must be found. The watch delivers events in order, so the informer cache
             # already has such a successor.
             return None
-        return self.find_in(owner.namespace, kind, lldap_name, excludes, overdue_seconds)
+        excludes = partial(self._transfers.is_excluded, entry)
+        name = name_of(entry)
+        return self.find_in(owner.namespace, kind_of(owner), name, excludes, overdue_seconds)
+
+    def find_named_by(self, owner: Resource, entry: Entry) -> str | None:
+        """Return the key of the owner's named successor if it exists and may take the entry."""
+        excludes = partial(self._transfers.is_excluded, entry)
+        return self.find_named(kind_of(owner), self.named_key(owner), name_of(entry), excludes)
 
     def named_key(self, owner: Resource) -> str:
         """Return `namespace/name` from the successor annotation, or "" if missing or malformed."""

@@ -21,14 +21,25 @@ from controller.ownership.entries import Entry, kind_of, name_of
 from controller.ownership.ownerattribute import Invitation
 from controller.ownership.ownership import Ownership
 from controller.ownership.ranking import rank_candidates
+from lldap import User
 
 # How often a deletion checks whether the object that it waits for is still paused or in dry-run.
 SUSPENDED_SECONDS = 30.0
 
 
 def how_to_move(successor: Resource) -> str:
-    """Return the instruction for annotating the current owner so that `successor` takes over."""
-    return f"set the annotation {SUCCESSOR_ANNOTATION}={successor.key}"
+    """Describe the annotation with which the current owner would name `successor`."""
+    return f"the annotation {SUCCESSOR_ANNOTATION}={successor.key}"
+
+
+def successor_key(owner: Resource) -> str:
+    """Return `namespace/name` from the object's successor annotation, or "" without one.
+
+    If the annotation has no namespace, the owner's namespace is used.
+    """
+    text = str(owner.annotations.get(SUCCESSOR_ANNOTATION, "")).strip()
+    namespace, _, name = text.rpartition("/")
+    return text and f"{namespace or owner.namespace}/{name}"
 
 
 def raise_if_successor_suspended(
@@ -64,24 +75,27 @@ class Transfers:
     def invitation(self, owner: Resource) -> Invitation | None:
         """Return an invitation for the object in the owner's successor annotation, or None.
 
-        If the annotation has no namespace, the owner's namespace is used.
+        An annotation that names the owner itself is ignored. A file has such an annotation after it
+        was moved to the successor's namespace.
         """
-        text = owner.annotations.get(SUCCESSOR_ANNOTATION, "").strip()
-        namespace, _, name = text.rpartition("/")
-        if not text:
+        key = successor_key(owner)
+        if key in {"", owner.key}:
             return None
-        return Invitation(self._settings.instance, namespace or owner.namespace, name)
+        namespace, _, name = key.rpartition("/")
+        return Invitation(self._settings.instance, namespace, name)
 
-    def may_inherit(self, owner: Resource, candidate: Resource) -> bool:
+    def may_inherit(self, owner: Resource, entry: Entry, candidate: Resource) -> bool:
         """Return whether the candidate's namespace and name allow it to succeed `owner`.
 
-        If the owner's annotation names a successor, only that object qualifies. Otherwise any
-        object of the same namespace does, and with LLDAP_ADOPTION=Always an object of any
+        If the named successor is there to take the entry, only that object qualifies. Otherwise
+        the annotation may be left over from an earlier move, so it excludes no object. Then any
+        object of the same namespace qualifies, and with LLDAP_ADOPTION=Always an object of any
         namespace. `successor_candidates` checks further conditions.
         """
-        named = self.invitation(owner)
-        if named is not None:
-            return named.key == candidate.key
+        named = successor_key(owner)
+        found = self._cache.by_lldap_name(kind_of(entry), name_of(entry))
+        if any(each.key == named and self._can_take(owner, entry, each) for each in found):
+            return candidate.key == named
         return owner.namespace == candidate.namespace or self._settings.adoption is Adoption.ALWAYS
 
     def successor_candidates(self, owner: Resource, entry: Entry) -> list[Resource]:
@@ -89,13 +103,23 @@ class Transfers:
 
         The list includes paused objects, which can only take over once they are resumed.
         """
-        is_named = self.invitation(owner) is not None
         return rank_candidates(
             each
             for each in self._cache.by_lldap_name(kind_of(entry), name_of(entry))
-            if each.uid != owner.uid and self.may_inherit(owner, each)
-            if reserves_name(each, is_named=is_named) and not self._ownership.owns_group(each)
-            if not self._ownership.is_namesake(each, entry)
+            if self._can_take(owner, entry, each) and self.may_inherit(owner, entry, each)
+        )
+
+    def is_excluded(self, entry: Entry, candidate: Resource) -> bool:
+        """Return whether the object has another group, or is for another person of that name."""
+        ownership = self._ownership
+        return ownership.owns_group(candidate) or ownership.is_namesake(candidate, entry)
+
+    def _can_take(self, owner: Resource, entry: Entry, candidate: Resource) -> bool:
+        """Return whether another object that names the entry could own it, in any namespace."""
+        return (
+            candidate.uid != owner.uid
+            and reserves_name(candidate, is_named=candidate.key == successor_key(owner))
+            and not self.is_excluded(entry, candidate)
         )
 
     def successor(self, owner: Resource, entry: Entry) -> Resource | None:
@@ -111,22 +135,23 @@ class Transfers:
     def warning(self, owner: Resource, entry: Entry, policy: DeletionPolicy) -> str:
         """Return a warning if other objects name the owner's lldap entry but none may inherit it.
 
-        The warning is for the owner's Ready message, and begins with the separator ". ". The result
-        is empty if there is nothing to warn about. That includes an entry that would be retained
-        for a named successor.
+        The warning is for the owner's Ready message. The result is empty if there is nothing to
+        warn about. That includes an entry that would be retained for a named successor.
         """
         competitors = self._competitors(owner, entry)
-        if not competitors or any(self.may_inherit(owner, each) for each in competitors):
+        if not competitors or any(self.may_inherit(owner, entry, each) for each in competitors):
             return ""
+        thing = "account" if isinstance(entry, User) else "group"
         if policy is DeletionPolicy.DELETE:
-            effect = "deletes it in lldap"
+            effect = f"delete the {thing}"
         elif self.invitation(owner) is None:
-            effect = "leaves it to whichever object may adopt it"
+            effect = f"leave the {thing} unowned"
         else:
             return ""
         return (
-            f". {owner.kind} {competitors[0].key} wants it too: deleting this object {effect}. To "
-            f"move it there, first {how_to_move(competitors[0])} here"
+            f"{owner.kind} {competitors[0].key} also names this {thing}, but cannot change it. "
+            f"Deleting this object would {effect}. Only if you plan a move there, first add "
+            + how_to_move(competitors[0])
         )
 
     def _competitors(self, owner: Resource, entry: Entry) -> list[Resource]:

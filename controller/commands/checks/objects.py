@@ -14,12 +14,13 @@ from controller.api import API_VERSION, GROUP, INSTANCE_LABEL, LLDAP_USER
 from controller.api.address import describe_undeliverable
 from controller.api.fields import Array, Object, Type
 from controller.api.ignored import find_ignored_user_fields
-from controller.api.names import METADATA
+from controller.api.names import METADATA, SUCCESSOR_ANNOTATION
 from controller.api.specs import find_violations
 from controller.commands.reading.files import mapping_in
 from controller.commands.reading.findings import FileObject, ManifestFindings, nearest
 from controller.commands.reading.loading import KINDS_BY_NAME, Loaded
 from controller.configuration import values
+from controller.ownership.transfer import successor_key
 
 # This is etcd's default limit for the size of a request, and therefore of a stored object.
 MAX_STORED_BYTES: Final = 1536 * 2**10
@@ -61,6 +62,7 @@ def check_objects(loaded: Loaded, findings: ManifestFindings) -> list[FileObject
             if path not in misspelt:
                 findings.mistake(each, path, message)
         _warn_of_misspelt_keys(each, findings)
+        _warn_of_own_successor(each, findings)
         if each.resource.kind == LLDAP_USER.kind and each.knows("spec.passwordPolicy"):
             _warn_of_ignored_fields(each, loaded, findings)
             if why := describe_undeliverable(each.resource.spec):
@@ -202,6 +204,16 @@ def _refusal(parse: Callable[[str], str], text: str) -> str | None:
     except ValueError as error:
         return str(error)
     return None
+
+
+def _warn_of_own_successor(found: FileObject, findings: ManifestFindings) -> None:
+    """Warn about a successor annotation that names its own object, as it does after a move."""
+    if successor_key(found.resource) == found.resource.key and found.knows("metadata.namespace"):
+        findings.warning(
+            found,
+            f"metadata.annotations.{SUCCESSOR_ANNOTATION}",
+            "the operator ignores it, because it names this object itself: remove the annotation",
+        )
 
 
 def _warn_of_misspelt_keys(found: FileObject, findings: ManifestFindings) -> None:

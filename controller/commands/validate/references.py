@@ -24,7 +24,6 @@ from controller.api import (
     Target,
 )
 from controller.api.group import MAX_INCLUDE_DEPTH
-from controller.api.names import SUCCESSOR_ANNOTATION
 from controller.api.passwordsecret import password_secret_ref
 from controller.commands.checks.addresses import describe_reuse
 from controller.commands.checks.unixids import ADVICE, ID_ATTRIBUTES, find_shared_ids
@@ -36,6 +35,7 @@ from controller.kubernetes.cache import attribute_index_key, names_in, on_other_
 from controller.kubernetes.resource import instance_of
 from controller.login.record import GENERATING
 from controller.ownership.entries import is_built_in, lldap_name_of, virtual_name
+from controller.ownership.transfer import successor_key
 from controller.reconcilers.entry.attributes import shape_of
 from lldap import AttributeSchema, AttributeType, InvalidValue
 from lldap.names import (
@@ -449,4 +449,4 @@ def _is_disabled(user: FileObject) -> bool:
 
 def _is_transfer(*both: FileObject) -> bool:
     pairs = itertools.permutations(each.resource for each in both)
-    return any(old.annotations.get(SUCCESSOR_ANNOTATION) == new.key for old, new in pairs)
+    return any(successor_key(old) == new.key for old, new in pairs)

@@ -181,7 +181,7 @@ class EntryReconciler:
         it by a hand-over if this object were deleted.
         """
         policy = self.ownership.deletion_policy(ctx.resource, ctx.observed_entry)
-        return self.transfers.warning(ctx.resource, ctx.observed_entry, policy).lstrip(".; ")
+        return self.transfers.warning(ctx.resource, ctx.observed_entry, policy)
 
     def _apply(self, ctx: P, creator: EntryCreator[P], steps: Sequence[Step[P]]) -> Outcome | None:
         self._create_or_adopt(ctx, creator)

@@ -164,7 +164,12 @@ class EntryDeletion:
             )
         if deletion.action in {DeletionAction.IGNORE, DeletionAction.PROTECT}:
             return deletion
-        return decide_deletion(replace(facts, successor=self.transfers.successor(resource, entry)))
+        successor = self.transfers.successor(resource, entry)
+        if successor is not None and successor.key != self.live_successors.named_key(resource):
+            # Another object inherits only if the named successor does not exist. The informer cache
+            # may lag, so ask the API server.
+            _raise_if_unseen(resource, entry, self.live_successors.find_named_by(resource, entry))
+        return decide_deletion(replace(facts, successor=successor))
 
     def _facts(self, resource: Resource, entry: Entry, *, is_owned: bool) -> DeletionFacts:
         view = self.cache_view()
@@ -218,15 +223,8 @@ class EntryDeletion:
                 # that should take the entry over.
                 raise StaleObject
         self.rate_limiter.pass_or_wait(resource, label, loss)
-        if key := self.live_successors.find(
-            resource, entry, self.ownership.owns_group, overdue_seconds=-left
-        ):
-            raise fail(
-                Reason.DELETING,
-                f"{label} is kept for {resource.kind} {key}, which the operator has not seen yet. "
-                "If this lasts, check the operator's connection to the API server",
-                after=LIST_SECONDS,
-            )
+        unseen = self.live_successors.find(resource, entry, overdue_seconds=-left)
+        _raise_if_unseen(resource, entry, unseen)
 
     def apply(self, resource: Resource, deletion: Deletion) -> None:
         """Carry out the decision in lldap.
@@ -335,3 +333,14 @@ class EntryDeletion:
         note = f"{describe_entry(entry)} was handed over from {resource.key} to {successor.key}"
         for each in (resource, successor):
             self.telemetry.events.normal(each, EventReason.HANDED_OVER, note)
+
+
+def _raise_if_unseen(resource: Resource, entry: Entry, key: str | None) -> None:
+    """Make the deletion wait for the successor `key`, which is not in the informer cache yet."""
+    if key:
+        raise fail(
+            Reason.DELETING,
+            f"{describe_entry(entry)} is kept for {resource.kind} {key}, which the operator has "
+            "not seen yet. If this lasts, check the operator's connection to the API server",
+            after=LIST_SECONDS,
+        )

@@ -23,6 +23,7 @@ from controller.reconcilers.user.invalidspec import InvalidSpecs
 from controller.reconcilers.user.lostgroups import LostGroups, describe_lost_groups
 from controller.reconcilers.user.preview import UserPreview
 from controller.reconcilers.user.status import (
+    describe_implied_retention,
     ready_outcome,
     set_groups_ready,
     warn_of_blocked_expiry,
@@ -187,6 +188,7 @@ class UserReconciler:
             warn_of_kept_profile(ctx, self.events),
             self.entries.successor_note(ctx),
             warn_of_blocked_expiry(ctx, self.events),
+            "" if differences.password_command else describe_implied_retention(ctx),
         )
         return ready_outcome(ctx, differences, notes)
 

@@ -24,6 +24,7 @@ from controller.harness import (
 )
 from controller.ownership.adoption import with_invitation
 from controller.ownership.entries import name_of
+from controller.ownership.ownerattribute import OwnerOrigin
 from controller.ownership.recyclestate import recycle_state
 from controller.reconcilers.common.reading import is_new_spec
 from controller.reconcilers.common.telemetry import list_names
@@ -179,6 +180,19 @@ def warn_of_ignored_fields(resource: Resource, events: EventRecorder) -> None:
     if is_new_spec(resource):
         for message in find_ignored_user_fields(resource.spec).values():
             events.warning(resource, EventReason.FIELD_IGNORED, f"{resource.key}: {message}")
+
+
+def describe_implied_retention(ctx: UserContext) -> str:
+    """Return a note for the Ready message if a deletion would keep the account by default.
+
+    That is so for an adopted account. It can surprise the author of a successor that was created
+    after its predecessor was deleted, because such a successor counts as having adopted.
+    """
+    resource = ctx.resource
+    origin = ctx.cache_view.ownership.origin(resource, ctx.observed_user)
+    if origin is not OwnerOrigin.ADOPTED or resource.spec.get("deletionPolicy") or ctx.disabled:
+        return ""
+    return "Deleting this object keeps the adopted account, unless deletionPolicy is Delete"
 
 
 def warn_of_kept_profile(ctx: UserContext, events: EventRecorder) -> str:

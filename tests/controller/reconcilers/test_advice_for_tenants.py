@@ -43,8 +43,8 @@ def test_conflict_with_other_namespace_first_advises_another_name(bed, policy):
         bed.group("admins", namespace, deletionPolicy=policy)
         bed.run(2)
     user = advice(bed, USER, "grafana")
-    assert f"changes nothing. Choose another username, {NEW_OBJECT}. To move it here, have" in user
-    assert "changes nothing. Choose another displayName. To move" in advice(bed, GROUP, "admins")
+    assert f"changes nothing. Choose another username, {NEW_OBJECT}. To move the account" in user
+    assert "changes nothing. Choose another displayName. To share" in advice(bed, GROUP, "admins")
 
     uuid = Directory(bed).uuid("grafana")
     bed.delete(USER, "grafana", "team-b")

@@ -54,15 +54,16 @@ def test_competing_objects_both_suggest_successor_annotation_with_default_adopti
     moved(bed)
     old, new = (bed.message(kind, KINDS[kind], each) for each in ("team-a", "team-b"))
     assert bed.ready(kind, KINDS[kind]) == ("True", "Verified")
-    assert f"{kind} team-b/{KINDS[kind]} wants it too" in old
+    assert f"{kind} team-b/{KINDS[kind]} also names" in old
     for message in (old, new):
         assert f"successor=team-b/{KINDS[kind]}" in message
-        assert "deleted in lldap" in message or "deletes it in lldap" in message
+        assert len(message.encode()) <= 512
+    assert "Deleting this object would delete the" in old
     uuids = directory.uuid("nora"), directory.group_uuid("devs")
     bed.user("nora", deletionPolicy="Retain")
     bed.group("devs", deletionPolicy="Retain")
     bed.settle()
-    assert "whichever object may adopt it" in bed.message(kind, KINDS[kind])
+    assert " unowned. Only if you plan a move" in bed.message(kind, KINDS[kind])
     prune(bed)
     assert (directory.uuid("nora"), directory.group_uuid("devs")) == uuids
     assert bed.ready("LldapUser", "nora", "team-b") == ("True", "Verified")

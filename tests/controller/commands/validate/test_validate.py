@@ -110,6 +110,7 @@ WARNINGS = {
         membership("a", "g", expiresAt="2999-01-01T00:00:00Z"),
     ],
     "keep one": [user("a", None, {"annotations": {SUCCESSOR_ANNOTATION: "b/a"}}), user("a", "b")],
+    "names this object itself": [user("a", "b", {"annotations": {SUCCESSOR_ANNOTATION: "b/a"}})],
     "has no key password": [WITH_SECRET, secret("s", stringData={"pw": "S3cr3t"})],
     "holds a placeholder": [WITH_SECRET, secret("s", stringData={"password": "{{ .S3cr3t }}"})],
     "newline": [WITH_SECRET, secret("s", stringData={"password": "S3cr3t and more\n"})],
