@@ -320,6 +320,7 @@ class Operator:
                 self.queues.add(resource.kind, resource.key, PRIORITY_LISTED)
         for entry in self.reconcilers.sweeper.bin.entries():
             self.reconcilers.sweeper.bin.enqueue(entry, PRIORITY_WAITED)
+        self.reconcilers.ended_grants.enqueue_all()
 
     def _served(self) -> Iterator[Resource]:
         """Yield the objects whose label or `status.instance` assigns them to this instance."""
@@ -414,6 +415,7 @@ class Operator:
             ensure,
             self._guard.seems_uninstalling,
             self.reconcilers.sweeper.reconcile,
+            self.reconcilers.ended_grants.reconcile,
         )
         measured = self._deps.metrics.reconcile.measured
         return {

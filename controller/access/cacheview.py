@@ -112,7 +112,7 @@ class CacheView:
         return Author(self.settings.cluster, self.settings.instance)
 
     def is_own(self, author: Author) -> bool:
-        """Return whether `author` is this operator, or the same instance in a dead cluster."""
+        """Return whether `author` is this operator, under its present or a former cluster id."""
         return self.settings.is_responsible_for(*author)
 
     # --- objects ---------------------------------------------------------------------------

@@ -228,7 +228,7 @@ class AccountFacts:
     is_managed_elsewhere: bool = False
     """Whether the owner attribute names an LldapUser in another cluster or an unwatched namespace.
 
-    A cluster in LLDAP_DEAD_CLUSTERS does not count.
+    `Settings.can_see_owner` has the rule.
     """
     is_untouchable: bool = False
     """Whether the account is in the recycle bin and its lock-out has not begun yet."""

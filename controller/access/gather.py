@@ -20,7 +20,7 @@ from controller.access.facts import (
 )
 from controller.access.formergroups import former_objects
 from controller.access.generated import digest, is_generated, is_owned_by
-from controller.access.grants import Author, Grant, Source
+from controller.access.grants import ENDED, Author, Grant, Source
 from controller.access.privileges import is_protected
 from controller.access.reach import names_in_reach
 from controller.access.specs import (
@@ -34,7 +34,7 @@ from controller.access.specs import (
     says_retain,
 )
 from controller.access.verdict import Cause
-from controller.api import LLDAP_GROUP, LLDAP_USER
+from controller.api import LLDAP_GROUP, LLDAP_MEMBERSHIP, LLDAP_USER
 from controller.api.names import USER_LABEL
 from controller.api.reasons import Reason
 from controller.harness import Resource, ready_of
@@ -90,11 +90,7 @@ def gather_facts(
         is_returning=not owner and _is_returning(view, user, competitors),
         is_own_account=user.id == settings.own_user,
         is_managed_elsewhere=isinstance(owner_attr, OwnerAttribute)
-        and (
-            not settings.watches(owner_attr.namespace)
-            if owner_attr.cluster == settings.cluster
-            else owner_attr.cluster not in settings.dead_clusters
-        ),
+        and not settings.can_see_owner(owner_attr.cluster, owner_attr.namespace),
         new_for_seconds=view.restore_seconds_left(owner) if owner else 0.0,
         waiting_namespaces=frozenset(each.namespace for each in competitors),
         is_untouchable=not owner
@@ -179,7 +175,7 @@ def _group_facts(
         joinable_name=name if name in names and (coming == name or not is_active) else None,
         names=tuple(names),
         grants=tuple(grants),
-        foreign_grants=tuple(foreign),
+        foreign_grants=tuple(_mark_if_deleted(view, account, group, each) for each in foreign),
         spec_name=_spec_name(view, account, names, memberships, written),
         memberships=written,
         inclusions=tuple(_inclusions(view, owner, grants, reach, is_member=is_member))
@@ -389,6 +385,37 @@ def _split_by_author(
         author = None if is_inherited else find_author(view, account, group, each)
         (ours if author is None or view.is_own(author) else foreign).append(each)
     return ours, foreign
+
+
+def may_be_former_grant(view: CacheView, membership: Resource, grant: Grant) -> bool:
+    """Return whether another cluster's grant may be this LldapMembership's, under a former id.
+
+    The grant may also belong to an object of the same name in a cluster that really exists. Only
+    LLDAP_DEAD_CLUSTERS can settle that.
+    """
+    return (
+        grant.source is Source.MEMBERSHIP
+        and (grant.namespace, grant.by) == (membership.namespace, digest(membership.name))
+        and grant.author is not None
+        and grant.author.instance == view.settings.instance
+    )
+
+
+def _mark_if_deleted(view: CacheView, account: Account, group: Group, grant: Grant) -> Grant:
+    """Mark another cluster's grant as ended if it may be that of the LldapMembership being deleted.
+
+    This operator does not act on the mark unless LLDAP_DEAD_CLUSTERS lists that cluster later. By
+    then the object is gone, so only the mark shows that the member was not meant to stay. If the
+    other cluster exists and still has its own LldapMembership, its operator clears the mark.
+    """
+    membership = view.subject
+    if membership is None or membership.kind != LLDAP_MEMBERSHIP.kind or not membership.deleting:
+        return grant
+    has_ended = not says_retain(membership) or has_expired(membership, view.now)
+    was_in_effect = Edge.recorded(membership.recorded) == Edge.between(account.user, group)
+    if has_ended and was_in_effect and may_be_former_grant(view, membership, grant):
+        return replace(grant, owner_uid=ENDED)
+    return grant
 
 
 def find_author(view: CacheView, account: Account, group: Group, grant: Grant) -> Author | None:

@@ -148,12 +148,9 @@ def _is_foreign(view: CacheView, namespace: str, account: Account, group: Group)
     if _is_open(view, namespace, group) or _was_granted(account, group, namespace):
         return False
     owner_attr = parse_owner(group.attributes)
-    settings = view.settings
     if isinstance(owner_attr, OwnerAttribute):
-        here = (
-            owner_attr.cluster == settings.cluster or owner_attr.cluster in settings.dead_clusters
-        )
-        return not here or owner_attr.namespace != namespace
+        is_here = view.settings.is_own_cluster(owner_attr.cluster)
+        return not is_here or owner_attr.namespace != namespace
     # The owner attribute names no LldapGroup. The group counts as another namespace's only if an
     # LldapMembership that added the account to the group still exists.
     asked = {(each.namespace, each.by) for each in _direct_grants(account, group)}

@@ -23,6 +23,7 @@ from controller.configuration.config import (
     CredentialsError,
     mistaken,
 )
+from controller.configuration.settings import Settings
 from controller.dispatch.errors import explain_probe
 from controller.harness import (
     Object,
@@ -124,7 +125,7 @@ def _remove_owner_attributes(release: "Release", servers: Servers, say: Say) -> 
         why = cluster.mistake or cluster.check()
         release.report_unfinished(f"the owner attributes in lldap stay: {why}")
     else:
-        release.remove_owner_attributes(servers.client, cluster.value)
+        release.remove_owner_attributes(servers.client, servers.settings)
 
 
 def _is_missing(rest: RestClient, namespace: str | None) -> bool:
@@ -178,19 +179,17 @@ class Release:
 
     # --- lldap -------------------------------------------------------------------------------
 
-    def remove_owner_attributes(self, client: Client, cluster: str | None) -> None:
+    def remove_owner_attributes(self, client: Client, settings: Settings | None) -> None:
         """Remove the owner attributes of the selected objects from accounts and groups in lldap.
 
-        If `cluster` is None, remove only invitations, which are the values that allow an object to
+        If `settings` is None, remove only invitations, which are the values that allow an object to
         adopt an entry. Errors from lldap are reported and not raised, so that the caller can still
         release the objects. Raises ApiFailure if the objects cannot be listed.
         """
         moved = {(kind.kind, each.key) for kind, each in self._moved_objects()}
         try:
             directory = client.read_directory()
-            for target, owner_attr in owned_entries(
-                directory, self._instance, {cluster} if cluster else ()
-            ):
+            for target, owner_attr in owned_entries(directory, settings) if settings else ():
                 kind = kind_of(target)
                 if self._selects(kind, owner_attr.namespace, owner_attr.name) and (
                     not self._moved or (kind.kind, owner_attr.key) in moved

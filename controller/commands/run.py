@@ -115,6 +115,7 @@ class ProcessBuilder:
         )
         self._lldap = lldap_transport(config, self._clock, config.workers + SPARE_CONNECTIONS)
         self._unchecked = self._rest()
+        self._cluster = ClusterId(config.lldap_cluster_id, self._unchecked)
         self._elector = self._make_elector()
         self._made: Operator | None = None
 
@@ -128,7 +129,7 @@ class ProcessBuilder:
             count=lambda outcome: self._metrics.events.labels(outcome).inc(),
         )
         process = Process(
-            cluster=ClusterId(self._config.lldap_cluster_id, self._unchecked),
+            cluster=self._cluster,
             make_operator=lambda cluster: self._operator(cluster, recorder),
             elector=self._elector,
             recorder=recorder,
@@ -182,7 +183,7 @@ class ProcessBuilder:
             retry_login=own.switch_reading,
         )
         parts = Dependencies(
-            settings=Settings.of(config, cluster),
+            settings=Settings.of(config, cluster, self._cluster.default),
             rest=self._unchecked.fenced(self._elector.check_lease),
             session=session,
             passwords=RedactedPasswords(session, own, self._opaque),

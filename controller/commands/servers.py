@@ -230,7 +230,7 @@ class Servers:
 
         If the cluster id is unknown, the settings contain an empty id instead.
         """
-        settings = Settings.of(self.config, self.cluster.value or "")
+        settings = Settings.of(self.config, self.cluster.value or "", self.cluster.default)
         # Without POD_NAME, the host name could be that of an unrelated Pod, such as a CI runner.
         return settings if self.environ.get("POD_NAME") else replace(settings, deployment=None)
 

@@ -53,7 +53,7 @@ def connect_sources(servers: Servers) -> Iterator[Sources]:
     if servers.cluster.mistake is not None:
         why = f"is not set, and the namespace kube-system cannot be read. {BIND_THE_ROLE}"
         raise mistaken("LLDAP_CLUSTER_ID", why)
-    if servers.cluster.value is None:
+    if not servers.cluster.decided:
         raise ApiFailure(servers.cluster.check())
     yield Sources(
         settings=servers.settings,

@@ -152,8 +152,9 @@ class Config:
     )
     lldap_dead_clusters: tuple[str, ...] = setting(
         values.several(values.cluster),
-        "Ids of clusters that no longer exist, separated by commas. Objects in this cluster may "
-        "adopt their accounts.",
+        "Ids of clusters that no longer exist, or that you chose earlier for this cluster, "
+        "separated by commas. The operator treats their accounts, groups and memberships as its "
+        "own.",
         default="",
         shown="none",
     )

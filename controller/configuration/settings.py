@@ -24,6 +24,8 @@ class Settings:
     """The normalised username of the operator's own account in lldap."""
     virtual_group_namespace: str
     """The namespace of the LldapGroups for lldap's built-in groups, such as `lldap_admin`."""
+    default_cluster: str | None = None
+    """The id that this cluster has without LLDAP_CLUSTER_ID, or None if it cannot be read."""
     dead_clusters: frozenset[str] = frozenset()
     adoption: Adoption = Adoption.IF_UNPRIVILEGED
     allow_unmanaged_references: bool = False
@@ -48,8 +50,8 @@ class Settings:
     """The namespace/name of the operator's Deployment for use in messages, or None if unknown."""
 
     @classmethod
-    def of(cls, config: Config, cluster: str) -> Self:
-        """Build the settings from the configuration and the id of this cluster.
+    def of(cls, config: Config, cluster: str, default_cluster: str | None = None) -> Self:
+        """Build the settings from the configuration, this cluster's id and its default id.
 
         The namespace of the LldapGroups for lldap's built-in groups is always watched, even if
         WATCH_NAMESPACES leaves it out. Raises ConfigError if LLDAP_DEAD_CLUSTERS lists `cluster`.
@@ -63,6 +65,7 @@ class Settings:
         return cls(
             instance=config.lldap_instance,
             cluster=cluster,
+            default_cluster=default_cluster,
             own_user=user_key(config.lldap_admin_username),
             virtual_group_namespace=virtual,
             dead_clusters=frozenset(config.lldap_dead_clusters),
@@ -86,13 +89,28 @@ class Settings:
         """Return whether the operator watches the objects in `namespace`."""
         return self.namespaces is None or namespace in self.namespaces
 
-    def is_responsible_for(self, cluster: str, instance: str) -> bool:
-        """Return whether `cluster` and `instance` identify this operator or a predecessor.
+    def is_own_cluster(self, cluster: str) -> bool:
+        """Return whether a cluster id that is stored in lldap counts as this cluster's.
 
-        A predecessor has the same instance name, and ran in a cluster in LLDAP_DEAD_CLUSTERS.
+        Besides the present id, the default id counts, so that LLDAP_CLUSTER_ID can be added to a
+        running installation. Any other id counts only if LLDAP_DEAD_CLUSTERS lists it. Matching
+        uids of objects would not be enough, because a copy of a cluster has the same uids, and must
+        not take the original's accounts.
         """
-        is_here = cluster == self.cluster or cluster in self.dead_clusters
-        return is_here and instance == self.instance
+        return cluster in (self.cluster, self.default_cluster) or cluster in self.dead_clusters
+
+    def is_responsible_for(self, cluster: str, instance: str) -> bool:
+        """Return whether `cluster` and `instance` identify this operator, now or formerly."""
+        return self.is_own_cluster(cluster) and instance == self.instance
+
+    def can_see_owner(self, cluster: str, namespace: str) -> bool:
+        """Return whether an owner in this cluster and namespace would be among the watched objects.
+
+        If so, an owner that the operator does not find is gone. A cluster in LLDAP_DEAD_CLUSTERS
+        has no objects any more, so its namespaces need not be watched.
+        """
+        is_watched = self.watches(namespace) or cluster in self.dead_clusters
+        return self.is_own_cluster(cluster) and is_watched
 
     def grants_privileges(self, namespace: str) -> bool:
         """Return whether `namespace` holds the LldapGroups for lldap's built-in groups.

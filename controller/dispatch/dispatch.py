@@ -18,6 +18,8 @@ AFTER_UNINSTALL_SECONDS = 30.0
 # Accounts and groups in the recycle bin have no object, so their work queue keys use this
 # pseudo-namespace. It cannot clash with a real namespace, whose name cannot contain a dot.
 RECYCLE_BIN_NAMESPACE = "recycle.bin"
+# The pseudo-namespace for accounts that have to leave a group although no object is left.
+ENDED_GRANTS_NAMESPACE = "ended.grants"
 
 C = TypeVar("C")
 
@@ -46,13 +48,18 @@ class Dispatcher(Generic[C]):
     uninstalling: Callable[[Kind], bool]
     sweep: Callable[[Kind, str], Result]
     """Reconciles an account or group in the recycle bin, given its kind and its id in lldap."""
+    end_grants: Callable[[str], Result]
+    """Removes an account without an object from the groups whose grants have ended."""
 
     def reconcile(self, kind: Kind, key: str) -> Result:
-        """Reconcile the object or recycle bin entry that `key` (`namespace/name`) refers to."""
+        """Reconcile the object or lldap entry that `key` (`namespace/name`) refers to."""
         namespace, _, name = key.partition("/")
         if namespace == RECYCLE_BIN_NAMESPACE:
             with password_scope():
                 return self.sweep(kind, name)
+        if namespace == ENDED_GRANTS_NAMESPACE:
+            with password_scope():
+                return self.end_grants(name)
         resource = self.get(kind, namespace, name)
         if resource is None:
             return self._not_found(kind, key)

@@ -99,39 +99,44 @@ def read_default_cluster_id(rest: RestClient) -> str:
 class ClusterId:
     """Determines the cluster id that the operator writes into owner attributes in lldap.
 
-    The id is LLDAP_CLUSTER_ID, or else the uid of the namespace kube-system. `step` retries reading
-    that namespace until it succeeds. After a 403 or 404 response it gives up, and `mistake` holds
-    the error. Call `step` from one thread only. The rest is thread-safe.
+    The id is LLDAP_CLUSTER_ID, or else the default id, which is the uid of the namespace
+    kube-system. The default id is read in both cases, because lldap may still have it from the time
+    before LLDAP_CLUSTER_ID was set.
+
+    `step` retries reading that namespace until it succeeds, or gets a 403 or 404 response. Without
+    LLDAP_CLUSTER_ID, `mistake` then holds the error. Call `step` from one thread only. The rest is
+    thread-safe.
     """
 
     def __init__(self, configured: str | None, rest: RestClient) -> None:
         self.value = configured
+        self.default: str | None = None
         self.mistake: ConfigError | None = None
+        # Whether the default id has been read, or has proved to be unreadable.
+        self.decided = False
         self._rest = rest
         self._failure = "not asked yet"
         self._tries = 0
 
-    @property
-    def decided(self) -> bool:
-        """Whether the cluster id is known (`value`) or has proved to be unreadable (`mistake`)."""
-        return self.value is not None or self.mistake is not None
-
     def check(self) -> str | None:
         """Return a message for the readiness probe, or None if the cluster id is known."""
-        return None if self.value is not None else self._failure
+        return None if self.decided and self.value is not None else self._failure
 
     def step(self) -> float:
-        """Read the cluster id unless `decided`, and return the seconds until the next attempt."""
+        """Read the default id unless `decided`, and return the seconds until the next attempt."""
         if self.decided:
             return FOREVER
         try:
-            self.value = read_default_cluster_id(self._rest)
+            self.default = read_default_cluster_id(self._rest)
         except StatusError as error:
             if error.kind not in _NO_PERMISSION:
                 return self._later(str(error))
-            self.mistake = _unreadable(error)
+            if self.value is None:
+                self.mistake = _unreadable(error)
         except ApiFailure as error:
             return self._later(str(error))
+        self.value = self.value or self.default
+        self.decided = True
         return FOREVER
 
     def _later(self, failure: str) -> float:

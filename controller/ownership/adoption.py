@@ -100,7 +100,8 @@ class AdoptionRules:
             self.raise_if_name_taken(resource, None)
             return AdoptionState.FREE
         if self._ownership.is_named_as_owner(resource, entry):
-            return AdoptionState.OURS
+            has_former_id = self._ownership.former_cluster_id(resource, entry) is not None
+            return AdoptionState.OWNER_OUTDATED if has_former_id else AdoptionState.OURS
         if self._ownership.is_ours(resource, entry):
             return AdoptionState.OWNER_OUTDATED
         if self._ownership.is_namesake(resource, entry):
@@ -228,7 +229,7 @@ class AdoptionRules:
         self, resource: Resource, entry: Entry, owner_attr: OwnerAttribute
     ) -> ReasonedError:
         label = describe_entry(entry)
-        foreign = owner_attr.cluster != self._settings.cluster
+        foreign = not self._settings.is_own_cluster(owner_attr.cluster)
         # The attribute has this object's namespace and name. That normally means that it was
         # written while another instance managed the object.
         if owner_attr.key == resource.key and not foreign:

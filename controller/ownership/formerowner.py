@@ -131,10 +131,10 @@ def was_of_namespace(settings: Settings, resource: Resource, former: OwnerAttrib
 def taken_from(settings: Settings, owner: Resource, entry: Entry) -> str | None:
     """Return the namespace from which the account was taken uninvited, or None.
 
-    A namespace of the same name in another cluster counts as another namespace, unless
-    LLDAP_DEAD_CLUSTERS lists that cluster. An invitation for `owner` gives None, and so does a
-    group. A hand-over to a successor does not count as taking the account, but keeps an earlier
-    `taken-from` value.
+    A namespace of the same name in another cluster counts as another namespace (see
+    `Settings.is_own_cluster`). An invitation for `owner` gives None, and so does a group. A
+    hand-over to a successor does not count as taking the account, but keeps an earlier `taken-from`
+    value.
 
     The result is the same before and after `owner` adopts the account. No request is sent.
     """
@@ -145,9 +145,10 @@ def taken_from(settings: Settings, owner: Resource, entry: Entry) -> str | None:
         return None
     former = former_owner(owner, entry)
     state = recycle_state(entry)
-    if former is not None and not (state and state.successor == owner.key):
-        is_here = former.cluster == settings.cluster or former.cluster in settings.dead_clusters
-        if not is_here or former.namespace != owner.namespace:
+    is_named = state is not None and state.successor == owner.key
+    if former is not None and not is_named:
+        is_here = settings.is_own_cluster(former.cluster) and former.namespace == owner.namespace
+        if not is_here:
             return former.namespace
     if namespace := _find(entry, _TAKEN_FROM_PREFIX):
         is_own = settings.is_responsible_for(_find(entry, _CLUSTER_PREFIX), settings.instance)

@@ -10,10 +10,9 @@ from controller.kubernetes.cache import Cache
 from controller.kubernetes.client import Kube
 from controller.kubernetes.resource import instance_of, service
 from controller.ownership.entries import Entry, kind_of, lldap_name_of, name_of
-from controller.ownership.formercluster import former_cluster_id
 from controller.ownership.formerowner import TAKEN_FROM, former_owner, taken_from
 from controller.ownership.leavers import is_namesake
-from controller.ownership.ownerattribute import OwnerAttribute, OwnerOrigin, OwnerValue, parse_owner
+from controller.ownership.ownerattribute import OwnerAttribute, OwnerOrigin, parse_owner
 from controller.ownership.recyclestate import RecycleState, recycle_state, recycled_groups
 from controller.ownership.signature import Signer
 from controller.ownership.status import OwnershipStatus
@@ -54,35 +53,24 @@ class Ownership:
     def is_named_as_owner(self, resource: Resource, entry: Entry) -> bool:
         """Return whether the lldap entry's owner attribute names this object.
 
-        The cluster, the instance and the uid must match. An entry in the recycle bin still has the
-        attribute of its deleted object, but the result for such an entry is False.
+        The instance and the uid must match, and the cluster id may be a former id of this cluster.
+        An entry in the recycle bin still has the attribute of its deleted object, but the result
+        for such an entry is False.
         """
-        return self._names_object(resource, parse_owner(entry.attributes)) and not recycle_state(
-            entry
-        )
-
-    def _names_object(self, resource: Resource, owner_attr: OwnerValue | None) -> bool:
+        owner_attr = parse_owner(entry.attributes)
         return (
             isinstance(owner_attr, OwnerAttribute)
-            and self._is_ours(owner_attr)
             and owner_attr.uid == resource.uid
-        )
-
-    def _is_ours(self, owner_attr: OwnerAttribute) -> bool:
-        return (
-            owner_attr.cluster == self._settings.cluster
-            and owner_attr.instance == self._settings.instance
+            and self._settings.is_responsible_for(owner_attr.cluster, owner_attr.instance)
+            and not recycle_state(entry)
         )
 
     def former_cluster_id(self, resource: Resource, entry: Entry) -> str | None:
         """Return the former cluster id under which this object owns the entry, or None."""
-        return former_cluster_id(self._settings, resource, entry)
-
-    def _has_uid_of(self, resource: Resource, entry: Entry) -> bool:
-        """Return whether the owner attribute names this object, under any id of this cluster."""
-        return self.is_named_as_owner(resource, entry) or bool(
-            self.former_cluster_id(resource, entry)
-        )
+        owner_attr = parse_owner(entry.attributes)
+        if isinstance(owner_attr, OwnerAttribute) and owner_attr.cluster != self._settings.cluster:
+            return owner_attr.cluster if self.is_named_as_owner(resource, entry) else None
+        return None
 
     def is_ours(self, resource: Resource, entry: Entry) -> bool:
         """Return whether the object owns the lldap account or group.
@@ -92,7 +80,7 @@ class Ownership:
         too. That covers an attribute that a person has removed, and a restored lldap backup whose
         attribute names an object that no longer exists.
         """
-        if self._has_uid_of(resource, entry):
+        if self.is_named_as_owner(resource, entry):
             return True
         return self.is_unowned(entry) and self.has_signed_status(resource, entry.uuid)
 
@@ -127,7 +115,7 @@ class Ownership:
         account's owner attribute names or invites the LldapUser.
         """
         is_other = is_namesake(self._settings, self._mirror, resource, entry)
-        return is_other and not self._has_uid_of(resource, entry)
+        return is_other and not self.is_named_as_owner(resource, entry)
 
     def owns_group(self, resource: Resource) -> bool:
         """Return whether the object is an LldapGroup that already owns a group in lldap.
@@ -191,7 +179,7 @@ class Ownership:
             # Look the object up by metadata.name first, because an LldapGroup's spec.displayName
             # may no longer match the group's name in lldap.
             named = self._cache.get(kind, owner_attr.namespace, owner_attr.name)
-            if named and self._has_uid_of(named, entry):
+            if named and self.is_named_as_owner(named, entry):
                 return named if instance_of(named.raw) == self._settings.instance else None
         competitors = self._cache.by_lldap_name(kind, name_of(entry))
         return next((each for each in competitors if self.is_ours(each, entry)), None)
@@ -232,7 +220,7 @@ class Ownership:
         mirror = self._mirror
         uid = resource.uid
         found: list[User | Group] = [*mirror.users_by_index(uid), *mirror.groups_by_index(uid)]
-        return any(self._has_uid_of(resource, each) for each in found)
+        return any(self.is_named_as_owner(resource, each) for each in found)
 
     def origin(self, resource: Resource, entry: Entry) -> OwnerOrigin | None:
         """Return the origin (created or adopted) of the object's lldap entry, or None if unknown.
@@ -241,7 +229,7 @@ class Ownership:
         read from the object's signed status.
         """
         owner_attr = parse_owner(entry.attributes)
-        if isinstance(owner_attr, OwnerAttribute) and self._has_uid_of(resource, entry):
+        if isinstance(owner_attr, OwnerAttribute) and self.is_named_as_owner(resource, entry):
             return owner_attr.origin
         return self.signed_origin(resource, entry) if self.is_unowned(entry) else None
 
@@ -313,24 +301,21 @@ class Ownership:
         If the informer cache lacks an object of this cluster, the API server has to confirm that
         the object is gone. Errors of that request are raised, so an outage never frees an entry.
         """
-        elsewhere = owner_attr.cluster != self._settings.cluster
         return self.seems_dead(kind, owner_attr) and (
-            elsewhere or not self._lives(kind, owner_attr)
+            owner_attr.cluster in self._settings.dead_clusters or not self._lives(kind, owner_attr)
         )
 
     def seems_dead(self, kind: Kind, owner_attr: OwnerAttribute) -> bool:
         """Return whether the owner in the attribute is gone, according to the informer cache.
 
-        An owner of this instance in another cluster counts as gone if LLDAP_DEAD_CLUSTERS lists
-        that cluster. Any other owner that this operator does not watch is assumed to exist.
+        An owner of another instance, or one that this operator cannot see (see
+        `Settings.can_see_owner`), is assumed to exist.
         """
         settings = self._settings
         if owner_attr.instance != settings.instance:
             return False
-        if owner_attr.cluster != settings.cluster:
-            return owner_attr.cluster in settings.dead_clusters
         found = self._cache.get(kind, owner_attr.namespace, owner_attr.name)
-        return settings.watches(owner_attr.namespace) and (
+        return settings.can_see_owner(owner_attr.cluster, owner_attr.namespace) and (
             found is None or not self._is_owner(found, owner_attr)
         )
 

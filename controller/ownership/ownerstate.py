@@ -51,10 +51,7 @@ def owner_state(
 def _owned_elsewhere(owner_attr: OwnerAttribute, settings: Settings | None) -> OwnerState | None:
     if settings is None or not settings.cluster:
         return OwnerState.UNWATCHED
-    is_dead = owner_attr.cluster in settings.dead_clusters
-    if owner_attr.cluster != settings.cluster and not is_dead:
+    if not settings.is_own_cluster(owner_attr.cluster):
         return OwnerState.OTHER_CLUSTER
-    is_watched = owner_attr.instance == settings.instance and (
-        is_dead or settings.watches(owner_attr.namespace)
-    )
-    return None if is_watched else OwnerState.UNWATCHED
+    is_seen = settings.can_see_owner(owner_attr.cluster, owner_attr.namespace)
+    return None if is_seen and owner_attr.instance == settings.instance else OwnerState.UNWATCHED

@@ -201,10 +201,7 @@ class RecycleState:
         )
 
     def is_of(self, settings: Settings) -> bool:
-        """Return whether the deleted object belonged to this operator's cluster and instance.
-
-        A cluster in LLDAP_DEAD_CLUSTERS counts as this cluster.
-        """
+        """Return whether the deleted object belonged to this operator's cluster and instance."""
         return settings.is_responsible_for(self.owner_attr.cluster, self.owner_attr.instance)
 
     def is_for(self, resource: Resource) -> bool:

@@ -10,6 +10,7 @@ from controller.reconcilers.common.recheck import Recheck
 from controller.reconcilers.entry.wiring import EntryDependencies, build_entry_dependencies
 from controller.reconcilers.group.wiring import build_group_reconcilers
 from controller.reconcilers.login.wiring import build_logins
+from controller.reconcilers.membership.endedgrants import EndedGrants
 from controller.reconcilers.membership.wiring import (
     AccessDependencies,
     build_access_dependencies,
@@ -36,6 +37,12 @@ class Reconcilers:
             deps, entry.deletion.bin
         )
         self.sweeper = self._build_sweeper(deps, entry, access, schema_deletion)
+        self.ended_grants = EndedGrants(
+            cache_view=access.cache_view,
+            directory=deps.directory,
+            members=access.members,
+            queues=deps.queues,
+        )
         self.recheck = Recheck(access.cache_view, deps.directory, deps.queues, deps.clock)
         self.unapplied = UnappliedChanges(
             cache_view=access.cache_view,

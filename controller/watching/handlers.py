@@ -13,7 +13,7 @@ from controller.api import (
     PAUSED_ANNOTATION,
     Kind,
 )
-from controller.api.names import GROUPS_READY
+from controller.api.names import GROUPS_READY, SUCCESSOR_ANNOTATION
 from controller.api.reasons import Reason
 from controller.harness import Object, Resource, Service, is_on
 from controller.harness.conditions import find, is_ready, ready_of
@@ -253,6 +253,7 @@ class KindHandler:
             ready.get("reason"),
             OwnershipStatus(obj.get("status") or {}).uuid,
             _annotation(obj, BUILT_IN_ANNOTATION),
+            _annotation(obj, SUCCESSOR_ANNOTATION),
         )
 
     def _enqueue_related(self, *states: Object, overtake: bool = True) -> None:

@@ -4,9 +4,10 @@ The owner attribute (`kubernetes-owner`) either names the object that owns the a
 holds an invitation, which lets one named object adopt it.
 """
 
-from collections.abc import Collection, Iterator
+from collections.abc import Iterator
 
 from controller.api.commands import folder_command
+from controller.configuration.settings import Settings
 from controller.ownership.losses import describe_loss
 from controller.ownership.ownerattribute import Invitation, OwnerAttribute, parse_owner
 from controller.ownership.recyclestate import RecycleState, format_time
@@ -14,19 +15,17 @@ from lldap import Directory, Group, GroupWithMembers, User
 
 
 def owned_entries(
-    directory: Directory, instance: str, clusters: Collection[str]
+    directory: Directory, settings: Settings
 ) -> Iterator[tuple[User | Group, OwnerAttribute]]:
-    """Yield the accounts and groups that are owned by `instance` in one of `clusters`.
+    """Yield the accounts and groups whose owner attribute names this operator's objects.
 
     Each is paired with its parsed owner attribute.
     """
     targets: list[User | Group] = [*directory.users, *directory.groups]
     for target in targets:
         owner_attr = parse_owner(target.attributes)
-        if (
-            isinstance(owner_attr, OwnerAttribute)
-            and owner_attr.instance == instance
-            and owner_attr.cluster in clusters
+        if isinstance(owner_attr, OwnerAttribute) and settings.is_responsible_for(
+            owner_attr.cluster, owner_attr.instance
         ):
             yield target, owner_attr
 

@@ -7,6 +7,7 @@ then still belong to the old id, so the objects in the new cluster cannot manage
 import re
 from collections import defaultdict
 
+from controller.access.grants import ENDED, parse_record, stored_values
 from controller.commands.checks.owners import label_of
 from controller.commands.cluster.installers import how_to_set
 from controller.commands.doctor.findings import DoctorFindings
@@ -15,38 +16,32 @@ from controller.commands.doctor.recyclebin import has_lost_access
 from controller.commands.terminal.text import join_names
 from controller.ownership.adoption import last_owner
 from controller.ownership.entries import Entry
+from controller.ownership.ownerattribute import OwnerAttribute, parse_owner
 from controller.ownership.ownerstate import OwnerState
 from controller.ownership.recyclestate import describe_recycled, recycle_state
 
 _SUBJECT = "cluster id"
 
 
-def check_cluster_id(
-    site: Inventory, findings: DoctorFindings, *, is_pinned: bool, default_id: str | None = None
-) -> bool:
-    """Report the accounts and groups in lldap that belong to other clusters.
+def check_cluster_id(site: Inventory, findings: DoctorFindings, *, is_pinned: bool) -> bool:
+    """Report the accounts, groups and memberships in lldap that belong to other clusters.
 
     Return whether this cluster seems to be a rebuild of another cluster. `is_pinned` says whether
-    LLDAP_CLUSTER_ID is set. `default_id` is the uid of the namespace kube-system, if it is known.
+    LLDAP_CLUSTER_ID is set.
     """
     settings = site.settings
     if not settings.cluster:
         return False
     by_cluster, contested = _sort_by_cluster(site)
-    others = by_cluster.keys() - {settings.cluster, *settings.dead_clusters}
-    own_ids = {default_id, *map(site.former_cluster_id, site.entries)}
-    for cluster in sorted(others.intersection(own_ids)):
-        _report_changed_id(site, findings, cluster, by_cluster[cluster])
-        others.remove(cluster)
+    others = {each for each in by_cluster if not settings.is_own_cluster(each)}
     # Suspect a rebuild if the id of another cluster is contested (see `_sort_by_cluster`), or if no
-    # entry counts for this cluster or a cluster in LLDAP_DEAD_CLUSTERS. Otherwise, assume that
-    # several clusters share lldap on purpose.
+    # entry counts for this cluster. Otherwise, assume that several clusters share lldap on purpose.
     suspects = others & contested or (others if others == by_cluster.keys() else set())
     former = max(sorted(suspects), key=lambda each: len(by_cluster[each]), default=None)
     pin = how_to_set(site.operator, LLDAP_CLUSTER_ID=settings.cluster)
     if former:
         variables = {"LLDAP_CLUSTER_ID": former}
-        if settings.cluster in by_cluster:
+        if is_pinned and settings.cluster in by_cluster:
             variables |= _declare_dead(site, settings.cluster)
         unclaimed = _describe(
             [each for each in by_cluster[former] if not site.find_by_lldap_name(each)]
@@ -69,40 +64,40 @@ def check_cluster_id(
             fix = how_to_set(site.operator, **_declare_dead(site, cluster))
             found = f"it owns these, so no object here manages them: {_describe(owned)}"
             findings.note(f"cluster {cluster}", found, f"if that cluster is gone, {fix}")
+    _report_foreign_grants(site, findings)
     return former is not None
 
 
-def _report_changed_id(
-    site: Inventory, findings: DoctorFindings, former: str, entries: list[Entry]
-) -> None:
-    """Report the accounts and groups that still have a former id of this same cluster."""
-    found = (
-        f"this cluster's id has changed from {former} to {site.settings.cluster}, and these still "
-        f"have the former id in lldap: {_describe(entries)}"
-    )
-    fix = (
-        f"{how_to_set(site.operator, **_declare_dead(site, former))}. Otherwise, accounts that "
-        "were deleted before the change are neither locked out nor restored, and accounts without "
-        "an LldapUser keep their groups. If a second operator has the former id, stop one of the "
-        "two operators instead"
-    )
-    if any(_is_blocked_by_former_id(site, each) for each in entries):
-        findings.attention(_SUBJECT, found, fix, explains=_conflict_with(former))
-    else:
-        findings.note(_SUBJECT, found, fix)
+def _report_foreign_grants(site: Inventory, findings: DoctorFindings) -> None:
+    """Report the memberships that other clusters have recorded for accounts without an owner.
 
-
-def _is_blocked_by_former_id(site: Inventory, entry: Entry) -> bool:
-    """Return whether the former id prevents a lock-out, or keeps a new object from the entry.
-
-    An entry whose object has existed since before the change is not blocked. That object still
-    owns the entry, and writes the new id unless it is paused or in dry-run.
+    A membership whose LldapMembership was deleted here needs attention, because it still gives
+    access. Accounts with an owner are left out, because their owner's cluster ends their grants.
     """
-    if site.former_cluster_id(entry):
-        return False
-    state = recycle_state(entry)
-    awaits_lock_out = state is not None and not has_lost_access(entry, state)
-    return awaits_lock_out or site.find_by_lldap_name(entry) is not None
+    settings = site.settings
+    groups = {each.uuid: each for each in site.directory.groups}
+    found = defaultdict(set)
+    for user in site.directory.users:
+        if isinstance(parse_owner(user.attributes), OwnerAttribute):
+            continue
+        for grant in parse_record(stored_values(user)).all_grants():
+            author = grant.author
+            group = groups.get(grant.group_uuid)
+            if not (author and group and grant.has_membership and user.id in group.members):
+                continue
+            if author.instance == settings.instance and not settings.is_own_cluster(author.cluster):
+                has_ended = grant.owner_uid == ENDED
+                found[author.cluster, has_ended].add(f"{user.id} in {group.display_name}")
+    for (cluster, has_ended), members in sorted(found.items()):
+        names = join_names(sorted(members))
+        setting = how_to_set(site.operator, **_declare_dead(site, cluster))
+        fix = f"if that is a former id of this cluster, or that cluster is gone, {setting}"
+        if has_ended:
+            text = f"it recorded these memberships, which outlast their deleted objects: {names}"
+            findings.attention(f"cluster {cluster}", text, fix)
+        else:
+            text = f"it recorded these memberships, so no object here can end them: {names}"
+            findings.note(f"cluster {cluster}", text, fix)
 
 
 def _conflict_with(cluster: str) -> str:

@@ -10,7 +10,6 @@ from controller.commands.cluster.connections import OperatorDeployment
 from controller.configuration.settings import Settings
 from controller.harness import Resource
 from controller.ownership.entries import Entry, kind_of, lldap_name_of, name_of
-from controller.ownership.formercluster import former_cluster_id
 from controller.ownership.ownerattribute import owner_uid
 from controller.ownership.ownerstate import OwnerState, owner_state
 from controller.ownership.status import OwnershipStatus
@@ -54,23 +53,12 @@ class Inventory:
         """Return all objects of this kind whose spec has `name` as the username or group name."""
         return self._by_lldap_name.get((kind.kind, name), [])
 
-    def former_cluster_id(self, entry: Entry) -> str | None:
-        """Return the former id of this cluster under which an object owns the entry, or None."""
-        owner = self._by_uid.get(owner_uid(entry.attributes))
-        return former_cluster_id(self.settings, owner, entry) if owner else None
-
     def state(self, entry: Entry) -> OwnerState:
         """Return the ownership of the account or group, such as owned, abandoned or free."""
-        if self.former_cluster_id(entry):
-            return OwnerState.OWNED
         owner = self.owner(entry)
         candidate = self.find_by_lldap_name(entry)
         is_owned = bool(owner or (candidate and candidate.uid == owner_uid(entry.attributes)))
         return owner_state(entry, self.settings, is_owned=is_owned, is_named=bool(candidate))
-
-    @cached_property
-    def _by_uid(self) -> dict[str | None, Resource]:
-        return {each.uid: each for each in self.objects}
 
     @cached_property
     def _by_uuid(self) -> dict[tuple[str, object], Resource]:

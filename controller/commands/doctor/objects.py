@@ -33,7 +33,6 @@ from controller.commands.servers import Servers
 from controller.commands.terminal.text import join_names
 from controller.configuration.settings import Settings
 from controller.harness import Resource, Service, ready_of
-from controller.kubernetes.cluster import read_default_cluster_id
 from controller.kubernetes.resource import instance_of, service
 from controller.login.record import GENERATING, policy_of
 from controller.ownership.recyclestate import recycle_state
@@ -111,10 +110,7 @@ class ObjectChecks:
     def _compare(self, site: Inventory) -> None:
         findings = self._findings
         is_pinned = bool(self._servers.config.lldap_cluster_id)
-        default_id = self._default_cluster_id() if is_pinned else None
-        is_rebuilt = clusterid.check_cluster_id(
-            site, findings, is_pinned=is_pinned, default_id=default_id
-        )
+        is_rebuilt = clusterid.check_cluster_id(site, findings, is_pinned=is_pinned)
         recyclebin.check_recycle_bin(site, findings)
         recyclebin.check_deletion_policies(site, findings)
         lockouts.check_lock_outs(site, findings)
@@ -129,17 +125,6 @@ class ObjectChecks:
         for shared in describe_shared_ids(site.entries):
             findings.attention("Unix ids", shared, ADVICE)
         check_server_key(ServerKey(self._servers.session), site.users, findings)
-
-    def _default_cluster_id(self) -> str | None:
-        """Return the uid of the namespace kube-system, or None if the namespace cannot be read.
-
-        A failed read is not reported, because an operator with LLDAP_CLUSTER_ID does not need the
-        permission to read that namespace.
-        """
-        try:
-            return read_default_cluster_id(self._rest)
-        except ApiFailure:
-            return None
 
     def _secrets(self, users: list[Resource]) -> None:
         operator = self._servers.operator
@@ -179,11 +164,7 @@ class ObjectChecks:
         This check reads the owner attributes in lldap. It is the fallback for a caller who may not
         list objects in all namespaces, and so cannot look for leftover finalizers.
         """
-        found = (
-            owned_entries(self._directory, settings.instance, {settings.cluster})
-            if self._directory
-            else ()
-        )
+        found = owned_entries(self._directory, settings) if self._directory else ()
         for namespace in sorted(
             {owner_attr.namespace for each, owner_attr in found if not recycle_state(each)}
         ):

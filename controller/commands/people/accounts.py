@@ -125,10 +125,8 @@ class Accounts:
             return "It is the operator's own account, which no object manages"
         owner_attr = parse_owner(account.attributes)
         flags = self._servers.flags
-        if (
-            isinstance(owner_attr, OwnerAttribute)
-            and owner_attr.cluster != self._servers.cluster.value
-        ):
+        is_own_cluster = self._servers.settings.is_own_cluster
+        if isinstance(owner_attr, OwnerAttribute) and not is_own_cluster(owner_attr.cluster):
             doctor = command_line("doctor", instance=instance)
             return f"Cluster {owner_attr.cluster} owns it: run {doctor}"
         if state := recycle_state(account):

@@ -13,7 +13,6 @@ from controller.harness import Resource, ready_of
 from controller.kubernetes.cache import pair, targets_of
 from controller.kubernetes.resource import instance_of
 from controller.ownership.entries import Entry, kind_of, name_of, virtual_name
-from controller.ownership.formercluster import former_cluster_id
 from controller.ownership.ownerattribute import OwnerAttribute, parse_owner
 from controller.ownership.ownerstate import OwnerState, owner_state
 from controller.ownership.status import OwnershipStatus
@@ -76,10 +75,7 @@ class LiveObjects:
 
     def state(self, entry: Entry) -> OwnerState:
         """Classify the ownership of an lldap account or group, such as owned, abandoned or free."""
-        owner = self.owner(entry)
-        if owner and self.settings and former_cluster_id(self.settings, owner, entry):
-            return OwnerState.OWNED
-        is_owned = owner is not None
+        is_owned = self.owner(entry) is not None
         is_named = self.find_by_lldap_name(kind_of(entry), name_of(entry)) is not None
         return owner_state(entry, self.settings, is_owned=is_owned, is_named=is_named)
 
@@ -141,8 +137,7 @@ class LiveObjects:
     def is_recorded_here(self, reason: Grant, instance: str) -> bool:
         """Return whether this operator, rather than another installation, may have made the grant.
 
-        A predecessor in a cluster in LLDAP_DEAD_CLUSTERS counts as this operator. The namespace in
-        another installation's grant may refer to a different cluster.
+        The namespace in another installation's grant may refer to a different cluster.
         """
         if reason.author is None:
             return True

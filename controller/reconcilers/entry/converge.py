@@ -253,6 +253,8 @@ class EntryReconciler:
             ctx.desired.raise_if_invalid()
         if ctx.observed is None or not self.ownership.is_named_as_owner(ctx.resource, ctx.observed):
             return False
+        if self.ownership.former_cluster_id(ctx.resource, ctx.observed):
+            return False
         self._load_record(ctx)
         # These steps run despite an invalid value, so look at them before that error is raised.
         unblocked = [step for step in steps if step.independent or step.runs_after_failure]

@@ -58,7 +58,7 @@ class OwnerWriter:
         former = former_owner(resource, entry)
         state = recycle_state(entry)
         origin = self.ownership.signed_origin(resource, entry)
-        if self.ownership.former_cluster_id(resource, entry):
+        if self.ownership.is_named_as_owner(resource, entry):
             origin = self.ownership.origin(resource, entry)
         if (
             origin is None
@@ -160,7 +160,9 @@ class OwnerWriter:
         events = self.events
         label = describe_entry(entry)
         if former_id := self.ownership.former_cluster_id(resource, entry):
-            self._report_new_cluster_id(resource, label, former_id)
+            change = f"from {former_id} to {self.settings.cluster}"
+            note = f"the cluster id of {label} in lldap was changed {change}"
+            events.normal(resource, EventReason.UPDATED, note)
         elif adoption_state is AdoptionState.OWNER_OUTDATED:
             note = (
                 f"somebody removed the attribute {OWNER_ATTRIBUTE} from {label} in lldap, or "
@@ -178,24 +180,3 @@ class OwnerWriter:
             events.warning(resource, EventReason.ADOPTED, note)
         else:
             events.normal(resource, EventReason.ADOPTED, f"{label} was adopted in lldap")
-
-    def _report_new_cluster_id(self, resource: Resource, label: str, former_id: str) -> None:
-        """Report that the owner attribute got this cluster's new id.
-
-        Only an existing object can show that a former id was this cluster's. So the event is a
-        Warning until LLDAP_DEAD_CLUSTERS lists that id for the entries that have no object.
-        """
-        settings = self.settings
-        note = (
-            f"the cluster id of {label} in lldap was changed from {former_id} to {settings.cluster}"
-        )
-        if former_id in settings.dead_clusters:
-            self.events.normal(resource, EventReason.UPDATED, note)
-            return
-        note += (
-            f". Add {former_id} to LLDAP_DEAD_CLUSTERS. Until then, accounts that were deleted "
-            "before the change are neither locked out nor restored from the recycle bin, and "
-            "accounts without an LldapUser keep their groups. If a copy of this cluster runs a "
-            f"second operator with the id {former_id}, stop one of the two operators instead"
-        )
-        self.events.warning(resource, EventReason.MARK_RESTORED, note)

@@ -17,6 +17,7 @@ from controller.reconcilers.common.telemetry import Telemetry
 from controller.reconcilers.membership.applier import MembershipApplier
 from controller.reconcilers.membership.lookup import (
     decisions_of,
+    describe_former_grant,
     held_groups,
     is_resolvable,
     label,
@@ -87,6 +88,9 @@ class MembershipDeletion:
         for decision in decisions_of(view, resource):
             if decision.group.id in held:
                 self._report_staying(resource, decision)
+        if why := describe_former_grant(view, resource):
+            note = f"{label(resource)}: the user stays in the group, because {why}"
+            self.telemetry.events.warning(resource, EventReason.RETAINED, note)
 
     def release(self, resource: Resource) -> None:
         """Do nothing, because a membership has no owner attribute in lldap."""

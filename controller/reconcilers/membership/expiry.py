@@ -10,7 +10,12 @@ from controller.access.verdict import Cause, Verdict
 from controller.api.reasons import Reason
 from controller.harness import Outcome, Resource, converged, fail, ready_of
 from controller.kubernetes.resource import expiry_of
-from controller.reconcilers.membership.lookup import groups_of, is_resolvable, label
+from controller.reconcilers.membership.lookup import (
+    describe_former_grant,
+    groups_of,
+    is_resolvable,
+    label,
+)
 from controller.telemetry.events import EventReason, EventRecorder
 
 
@@ -41,15 +46,18 @@ def with_expiry_warning(
     expiry = expiry_of(resource)
     if expiry is None:
         return outcome
+    stays = "stays" if expiry <= view.now else "will stay after that"
     if is_generated(resource):
         reason = EventReason.FIELD_IGNORED
         note = (
             "expiresAt has no effect here: write an LldapMembership of your own, and remove "
             "the group from spec.groups"
         )
+    elif why := describe_former_grant(view, resource):
+        reason = EventReason.EXPIRY_BLOCKED
+        note = f"It has an expiry, but the user {stays}: {why}"
     elif cause := _outlasting_cause(replace(view, now=max(expiry, view.now)), resource):
         reason = EventReason.EXPIRY_BLOCKED
-        stays = "stays" if expiry <= view.now else "will stay after that"
         note = f"It has an expiry, but the user {stays}: {cause}. Change that to end the access"
     else:
         return outcome

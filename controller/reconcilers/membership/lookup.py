@@ -1,7 +1,8 @@
 """Looks up what the caches know about an LldapMembership. This module does no I/O."""
 
 from controller.access.cacheview import CacheView
-from controller.access.generated import digest
+from controller.access.gather import may_be_former_grant
+from controller.access.generated import digest, is_generated
 from controller.access.plan import AccessPlan, plan_access
 from controller.access.specs import group_name_of, user_id_of
 from controller.access.verdict import Decision
@@ -56,6 +57,23 @@ def held_groups(view: CacheView, resource: Resource) -> list[int]:
         for group_id, facts in (plan.facts.groups.items() if plan is not None else ())
         if facts.is_member and any((each.namespace, each.by) == key for each in facts.grants)
     ]
+
+
+def describe_former_grant(view: CacheView, resource: Resource) -> str:
+    """Explain that a grant under another cluster id keeps the member, or return "" if none does.
+
+    Only a grant that may be this LldapMembership's own counts. The text ends with the remedy.
+    """
+    plan = None if is_generated(resource) else plan_of(view, resource)
+    for facts in plan.facts.groups.values() if plan is not None else ():
+        for each in facts.foreign_grants if facts.is_member else ():
+            if each.author and may_be_former_grant(view, resource, each):
+                return (
+                    f"lldap has this membership under the cluster id {each.author.cluster}. If "
+                    "that is a former id of this cluster, have an admin add it to "
+                    "LLDAP_DEAD_CLUSTERS, which ends the membership"
+                )
+    return ""
 
 
 def is_resolvable(view: CacheView, resource: Resource) -> bool:

@@ -213,7 +213,7 @@ class BinSweeper:
     def _record(self, entry: Entry, state: RecycleState) -> None:
         """Write the entry's recycle-bin state to lldap, with this cluster's id in the owner.
 
-        This repairs removed attributes, and takes over entries of a cluster that was declared dead.
+        This repairs removed attributes, and takes over entries that have a former cluster id.
         """
         self.bin.write(
             entry,

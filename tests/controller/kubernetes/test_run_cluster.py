@@ -61,6 +61,22 @@ def test_cluster_id_lookup_fails_with_advice_when_kube_system_is_forbidden_or_mi
     assert "give the operator permission to get that namespace" in str(cluster.mistake)
 
 
+def test_configured_cluster_id_waits_for_the_default_id():
+    cluster = ClusterId("home", Mock(get=Mock(side_effect=[DOWN, NAMESPACE])))
+    cluster.step()
+    assert not cluster.decided
+    cluster.step()
+    assert (cluster.value, cluster.default, cluster.check()) == ("home", "1234", None)
+
+
+def test_configured_cluster_id_needs_no_permission_to_read_kube_system():
+    forbidden = StatusError(403, "Forbidden", body_is_status=True)
+    cluster = ClusterId("home", Mock(get=Mock(side_effect=[forbidden])))
+    assert cluster.step() == FOREVER
+    assert (cluster.value, cluster.default, cluster.mistake) == ("home", None, None)
+    assert cluster.check() is None
+
+
 # --- Choosing between a kubeconfig and the service account ---------------------------------
 
 

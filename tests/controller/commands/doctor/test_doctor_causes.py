@@ -67,7 +67,8 @@ def test_doctor_reports_single_cluster_id_fault_after_cluster_rebuild(bed):
         (found,) = doctor(bed, LLDAP_CLUSTER_ID="")
         assert found.startswith("WRONG   cluster id")
     advised = dict(re.findall(r"(LLDAP_\w+)=(\S+)", found))
-    start(bed, cluster=advised["LLDAP_CLUSTER_ID"], dead_clusters={advised["LLDAP_DEAD_CLUSTERS"]})
+    assert list(advised) == ["LLDAP_CLUSTER_ID"]
+    start(bed, cluster=advised["LLDAP_CLUSTER_ID"], default_cluster=uid_of_cluster(bed))
     assert doctor(bed, **advised) == []
 
 

@@ -11,7 +11,7 @@ from sandbox.lldap.faults import lose_answer, on, refuse
 from tests.controller.reconcilers.recyclebin.helpers import purge
 from tests.support import accounts, beds
 from tests.support.access import generate, groups_of, warnings
-from tests.support.bed import CLUSTER, Bed
+from tests.support.bed import Bed
 from tests.support.directory import Directory
 from tests.support.kubebed import status_answer
 
@@ -221,7 +221,7 @@ def test_deleting_crds_leaves_recycle_bin_entries_untouched(bed):
 def test_release_command_takes_entries_out_of_recycle_bin_and_deletes_nothing(bed):
     said = []
     release = Release(bed.admin, "default", "team-a", said.append)
-    release.remove_owner_attributes(bed.operator.directory.client, CLUSTER)
+    release.remove_owner_attributes(bed.operator.directory.client, bed.operator.settings)
     assert "user dana (it leaves the recycle bin) is no longer owned by team-a/dana" in said
     bed.start()
     bed.run(2000, step=1000)
