@@ -12,7 +12,8 @@ For example, take the step `["edit", "ann", {"groups": ["red"]}]`:
 3. At `settle`, the model applies the rules in `memberships`, `recyclebin` and `passwords`, and
    predicts "ann is in red". `observer` reads the real facts from lldap.
 4. `comparison` reports missing and unwanted facts. `claims` then checks that statuses, dry-run
-   messages and the output of `lldap-operator access` are true.
+   messages and the output of `lldap-operator access` are true, and `holds` checks which deletions
+   were held.
 
 Where the manual allows several outcomes, the comparison keeps a copy of the model for each.
 Read `comparison.py` first.

@@ -32,7 +32,8 @@ def main():
     print(f"histories {numbers[0]} to {numbers[-1]}: {len(failed)} of {len(numbers)} failed")
     print(
         f"{counts['rounds']} rounds, {counts['open']} with an outcome that the manual leaves open; "
-        f"{counts['previews']} dry runs compared; {counts['ended early']} histories ended early"
+        f"{counts['previews']} dry runs compared; {counts['held']} rounds with held deletions; "
+        f"{counts['ended early']} histories ended early"
     )
     return 1 if failed else 0
 

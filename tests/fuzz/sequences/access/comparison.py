@@ -10,6 +10,7 @@ from logging.handlers import BufferingHandler
 
 from tests.fuzz.sequences.access import claims
 from tests.fuzz.sequences.access.histories import random_history, shrink, tell
+from tests.fuzz.sequences.access.holds import false_holds
 from tests.fuzz.sequences.access.model import Model
 from tests.fuzz.sequences.access.observer import Observer
 from tests.fuzz.sequences.access.player import Player
@@ -99,6 +100,9 @@ class Comparison:
         wrong += set.intersection(*broken)
         outcomes = zip(self.models, allowed, broken, strict=True)
         fitting = [model for model, facts, promises in outcomes if facts == seen and not promises]
+        holds = (false_holds(model, self.player.held, self._round) for model in fitting)
+        wrong += min(holds, key=len, default=[])
+        self.counts["held"] += bool(self.player.held)
         for model in fitting:
             model.remember(logins)
         if fitting and not wrong:

@@ -24,6 +24,7 @@ DEFAULTS = {
     "deletion_delay": 0,
     "recycle_bin": False,
     "dates": "exact",
+    "mass_deletion_scope": None,
 }
 WEIGHTS = {
     "create": 16,
@@ -51,6 +52,8 @@ WEIGHTS = {
     "change_key": 2,
     "upgrade_lldap": 2,
     "join_in_second_cluster": 2,
+    "name_own_successor": 3,
+    "add_cluster_id": 3,
 }
 PASSWORD_STEPS = {
     "write_secret",
@@ -75,8 +78,12 @@ PLOTS = {
     "protect": 2,
     "forget_password": 2,
     "claim_in_second_cluster": 1,
+    "rename_moved_file": 2,
+    "prune": 2,
 }
 ROUNDS = 8
+# The guard against mass deletion needs these settings.
+_GUARD_NEEDS = {"deletion_delay": 30, "recycle_bin": True}
 
 
 @dataclass(frozen=True)
@@ -205,6 +212,8 @@ class _Author:
             "change_key": [],
             "upgrade_lldap": [],
             "join_in_second_cluster": [self._some(BUILT_IN)],
+            "name_own_successor": [one(user, group)],
+            "add_cluster_id": [],
         }
         (verb,) = self._random.choices(list(self._weights), list(self._weights.values()))
         return [verb, *arguments[verb]]
@@ -278,6 +287,12 @@ class _Author:
             ],
             "protect": [[["add_by_hand", user, one(*BUILT_IN)]], play()],
             "claim_in_second_cluster": [[["claim_in_second_cluster", name]]],
+            "rename_moved_file": [
+                [["name_own_successor", name]],
+                play(["rename_object", name, one(*CASCADES)]),
+                play(one(["rename_object", name, one(*CASCADES)], ["hand_over", name])),
+            ],
+            "prune": [[["delete", each, "background"] for each in self._users + self._groups]],
         }
         return plots[plot]
 
@@ -295,7 +310,12 @@ def random_history(seed, without=()):
         "deletion_delay": source.choice([0, 30]),
         "recycle_bin": source.choice([False, False, True]),
         "dates": source.choice(["exact", "exact", "seconds", "none"]),
+        "mass_deletion_scope": source.choice([None, None, None, None, "Cluster", "Namespace"]),
     }
+    if drawn["mass_deletion_scope"] and not {"mass_deletion_scope", *_GUARD_NEEDS} & set(without):
+        drawn |= _GUARD_NEEDS
+    else:
+        drawn["mass_deletion_scope"] = None
     settings = DEFAULTS | {key: value for key, value in drawn.items() if key not in without}
     model, steps = Model(settings), []
     for proposed in islice(_Author(source, model, without).rounds(), ROUNDS):
@@ -330,7 +350,8 @@ def shrink(history, fails):
 
 def _simplified(history):
     for key, value in DEFAULTS.items():
-        if history.settings[key] != value:
+        is_needed = history.settings["mass_deletion_scope"] and key in _GUARD_NEEDS
+        if history.settings[key] != value and not is_needed:
             yield replace(history, settings=history.settings | {key: value})
     for at, (*head, last) in enumerate(history.steps):
         for smaller in _smaller(last):

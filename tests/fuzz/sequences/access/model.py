@@ -20,6 +20,7 @@ from tests.fuzz.sequences.access.state import (
     SPEC,
     USERS,
     WRITTEN,
+    Deletion,
     Entry,
     Object,
     pair_of,
@@ -68,7 +69,13 @@ class Model(MembershipRules, RecycleBinRules):
         self.objects[user].wants_reset = False
 
     def delete(self, name, _cascade=""):
-        self.objects[name].deleted = True
+        obj = self.objects[name]
+        obj.deleted = True
+        deletion = Deletion(name, obj.uid, self.home(name), self.round, self.expired(obj))
+        self.deletions.append(deletion)
+
+    def name_own_successor(self, name):
+        self.objects[name].successor = "itself"
 
     def delete_all(self, namespace, _cascade=""):
         for name in self.names_in(namespace):
@@ -91,6 +98,8 @@ class Model(MembershipRules, RecycleBinRules):
 
     def rename_object(self, name, *_how):
         self.objects[name].is_new, self.objects[name].uid = True, self.new_number()
+        if self.objects[name].successor:
+            self.objects[name].successor = "a former object"
         if name in self.entries:
             self.entries[name].owned_by = self.objects[name].uid
 
@@ -160,6 +169,11 @@ class Model(MembershipRules, RecycleBinRules):
         self.outage = self._restarts = True
 
     crash_at_write = stop_operator
+
+    def add_cluster_id(self):
+        """Expect nothing but a restart, because the default id still counts as this cluster's."""
+        self.has_chosen_id = True
+        self.stop_operator()
 
     def make_by_hand(self, name):
         self.entries[name] = Entry(self.new_number(), password=OWN, had_password=True)
@@ -248,11 +262,13 @@ class Model(MembershipRules, RecycleBinRules):
         """Store the current uuids and passwords as the baseline for the next comparison."""
         self._former = {name: each.uuid for name, each in self.entries.items()}
         self.note_passwords(logins)
+        self.round += 1
 
     def settle(self):
         """Apply all changes that the operator is expected to make by the end of the round."""
         self._refused, self._orphans = set(), {}
         self._members = {pair for pair, why in self.reasons.items() if why}
+        self.admins |= {user for user, group in self._members if group == "lldap_admin"}
         self._included = {each for each in self._inclusions if INCLUDED in self.reasons[each[:2]]}
         self.claim_all()
         self.end_remembered_reasons()
@@ -268,6 +284,7 @@ class Model(MembershipRules, RecycleBinRules):
             self.leave_if_disabled(user)
             self.follow_includes(user)
         self.join_through_going_groups()
+        self.admins |= {user for user in USERS if self.reasons[user, "lldap_admin"]}
         self._finalize_all(named)
         self.terminating = set(filter(self.names_in, self.terminating))
         protected = list(filter(self.protectors, users))
@@ -406,6 +423,7 @@ class Model(MembershipRules, RecycleBinRules):
         goes = self._deletes(name) and not self.protectors(name)
         entry.left_by = (self.home(name), entry.origin)
         entry.origin, entry.is_declared = "", goes and entry.is_declared
+        entry.is_reserved = not goes and self.objects[name].successor == "a former object"
         if goes and self.settings["recycle_bin"]:
             self.move_to_bin(name)
         elif goes:

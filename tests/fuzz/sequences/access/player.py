@@ -7,9 +7,13 @@ from contextlib import suppress
 import orjson
 
 from controller.api import API_VERSION, GROUP, KINDS, PAUSED_ANNOTATION
-from controller.configuration.values import Adoption
+from controller.api.names import SUCCESSOR_ANNOTATION
+from controller.configuration.values import Adoption, MassDeletionScope
+from controller.kubernetes.cluster import KUBE_SYSTEM
+from controller.ownership.recyclestate import recycle_state
 from sandbox.lldap.faults import ConnectionLostError
 from tests.fuzz.sequences.access.histories import with_defaults
+from tests.fuzz.sequences.access.holds import THRESHOLD
 from tests.fuzz.sequences.access.passwords import OWN
 from tests.fuzz.sequences.access.state import (
     BUILT_IN,
@@ -22,6 +26,7 @@ from tests.fuzz.sequences.access.state import (
 )
 from tests.support import accounts, backups, beds
 from tests.support.bed import NAMESPACES, Bed
+from tests.support.commandline import operator_settings, run_on
 from tests.support.directory import Directory
 from tests.support.kubebed import status_answer
 
@@ -45,9 +50,13 @@ class HistoryBed(Bed):
     # Admission policies are off, because they would take most of the run time. tests/acceptance
     # covers them.
     has_policies = False
+    # The value of LLDAP_CLUSTER_ID.
+    chosen_id = None
 
     def start(self, **options):
-        return super().start(resync_seconds=RESYNC_SECONDS, **options)
+        default = self.admin.get(KUBE_SYSTEM)["metadata"]["uid"]
+        ids = {"cluster": self.chosen_id or default, "default_cluster": default}
+        return super().start(resync_seconds=RESYNC_SECONDS, settings=ids, **options)
 
 
 def kind_of(name):
@@ -75,6 +84,9 @@ class Player:
         rules = {"deletion_delay_seconds": self._delay} if self._delay else {}
         rules |= {"recycle_bin_seconds": BIN_SECONDS} if settings["recycle_bin"] else {}
         rules |= {"whole_seconds": settings["dates"] == "seconds"}
+        if scope := settings["mass_deletion_scope"]:
+            rules |= {"mass_deletion_threshold": THRESHOLD}
+            rules |= {"mass_deletion_scope": MassDeletionScope(scope)}
         # Histories have no LldapAttributeSchemas, because test_schemas.py covers them.
         rules |= {"require_attribute_schema": False}
         self.bed = HistoryBed(
@@ -95,6 +107,8 @@ class Player:
         self.keys = 1
         self.names = {name: f"default--{name.replace('_', '-')}" for name in BUILT_IN}
         self._denied = {}
+        # The users and groups whose deletion was held in the last round.
+        self.held = set()
         self._operator_down = self._lldap_down = self._needs_resync = False
         self._has_exact_members = self._has_retained = self._has_written = False
         # The number of writes that remain until the operator crashes or lldap goes down.
@@ -152,7 +166,8 @@ class Player:
         The function uses the name and namespace that the object has when the function is called.
         """
         obj = self.bed.get(*self.address(name))
-        kept = {k: v for k, v in obj["metadata"].get("annotations", {}).items() if k == RESET}
+        annotations = obj["metadata"].get("annotations", {})
+        kept = {k: v for k, v in annotations.items() if k in {RESET, SUCCESSOR_ANNOTATION}}
 
         def apply():
             kind, called, namespace = self.address(name)
@@ -171,6 +186,11 @@ class Player:
     def withdraw_reset(self, user):
         kind, called, namespace = self.address(user)
         self.bed.annotate(kind, called, RESET, None, namespace)
+
+    def name_own_successor(self, name):
+        """Give the object the annotation that a file still has after a move to its namespace."""
+        kind, called, namespace = self.address(name)
+        self.bed.annotate(kind, called, SUCCESSOR_ANNOTATION, f"{namespace}/{called}", namespace)
 
     def rest(self, name, annotation):
         """Set the annotation "paused" or "dry-run", or remove both if `annotation` is empty.
@@ -436,6 +456,11 @@ class Player:
     def stop_operator(self):
         self._operator_down = True
 
+    def add_cluster_id(self):
+        """Set LLDAP_CLUSTER_ID and nothing else, which takes effect with a restart."""
+        self.bed.chosen_id = "home"
+        self.stop_operator()
+
     def stop_lldap(self):
         self._lldap_down = True
 
@@ -473,12 +498,26 @@ class Player:
         self._advance(WAITS[0], operators)
         self.after_retries()
         self._wait(WAITS[1:], operators)
+        self.held = set()
+        while self.bed.operator.settings.mass_deletion_threshold and (held := self._confirm_held()):
+            assert not held & self.held, f"a confirmed deletion is still held: {held}"
+            self.held |= held
+            self._wait(WAITS, operators)
         if self._needs_resync:
             self._wait((1.2 * RESYNC_SECONDS, *WAITS[:2]), operators)
         self._needs_resync = False
         for name in NAMESPACES:
             if bed.api.store.get("namespaces", name) is None:
                 bed.admin.post("/api/v1/namespaces", {"metadata": {"name": name}})
+
+    def _confirm_held(self):
+        """Confirm all held deletions as an admin would, and return their names in the model."""
+        states = map(recycle_state, self.bed.operator.reconcilers.sweeper.bin.entries())
+        held = {each.name.rstrip("x") for each in states if each and each.held}
+        if held:
+            environ = operator_settings(self.bed)
+            assert run_on(self.bed, "deletions", "--confirm-all", environ=environ).code == 0
+        return held
 
     def _wait(self, waits, operators):
         """Advance the clock by each of `waits`, and wait longer if the operator wrote late.

@@ -86,7 +86,7 @@ def _fits(model, step, verbs):  # noqa: C901, PLR0911, PLR0912  a table
     def is_visible(name):
         return name in entries and not entries[name].binned
 
-    if _gives_a_protected_account_a_new_object(model, step):
+    if _gives_a_protected_account_a_new_object(model, step) or _claims_reserved(model, step):
         return False
     match step:
         case ["create", name, spec]:
@@ -104,6 +104,10 @@ def _fits(model, step, verbs):  # noqa: C901, PLR0911, PLR0912  a table
             return not uninstalls and all(map(is_active, model.names_in(namespace)))
         case ["force_delete", name]:
             return is_served(name) and "erase_grants" not in verbs and not _has_twin(model, name)
+        case ["name_own_successor", name]:
+            return is_served(name)
+        case ["add_cluster_id"]:
+            return not model.has_chosen_id
         case ["rename_object", name, *_]:
             return is_active(name) and not objects[name].misnamed
         case ["rename_group" | "claim_in_second_cluster", name, *_]:
@@ -191,6 +195,19 @@ def _gives_a_protected_account_a_new_object(model, step):
             return _is_guarded(model, name)
         case ["add_by_hand", user, group] if group in BUILT_IN and not model.is_trusted(user):
             return user in model.objects and model.objects[user].is_new
+    return False
+
+
+def _claims_reserved(model, step):
+    """Return whether the step would pair an object with an entry that is kept for another object.
+
+    The object would report Conflict, which the model does not cover.
+    """
+    match step:
+        case ["create" | "adopt_elsewhere", name, *_]:
+            return name in model.entries and model.entries[name].is_reserved
+        case ["restore_lldap"] if model.backup:
+            return any(e.is_reserved and n in model.objects for n, e in model.backup[0].items())
     return False
 
 

@@ -2291,3 +2291,23 @@ a paused user that is being deleted with Retain does not rejoin a restored group
     - [settle]
     - [create, green, {}]
     - [settle]
+a moved file is renamed twice with its successor annotation:
+  steps:
+    - [create, ann, {}]
+    - [settle]
+    - [name_own_successor, ann]
+    - [settle]
+    - [rename_object, ann, background]
+    - [settle]
+    - [rename_object, ann, background]
+    - [settle]
+a cluster id is added while an account is in the recycle bin:
+  settings: {recycle_bin: true}
+  steps:
+    - [create, ann, {}]
+    - [settle]
+    - [delete, ann, background]
+    - [settle]
+    - [add_cluster_id]
+    - [create, ann, {}]
+    - [settle]

@@ -9,6 +9,7 @@ import pickle
 from collections import Counter
 from dataclasses import dataclass, field
 from itertools import product
+from typing import NamedTuple
 
 USERS = ("ann", "bob", "cyd")
 GROUPS = ("red", "green", "blue")
@@ -60,6 +61,8 @@ class Object:
     respelled: set = field(default_factory=set)
     # For each group in the spec, how often the group was renamed since the spec named it.
     misnamed: Counter = field(default_factory=Counter)
+    # Whom a leftover successor annotation names: "itself", "a former object", or empty for nobody.
+    successor: str = ""
 
 
 @dataclass
@@ -104,6 +107,18 @@ class Entry:
     attribute: str | None = None
     # Whether a status or the recycle bin records that the operator set the custom attribute.
     is_declared: bool = False
+    # Whether the retained entry may have an invitation for a successor that will never come.
+    is_reserved: bool = False
+
+
+class Deletion(NamedTuple):
+    """The request to delete an object, as the guard against mass deletion counts it."""
+
+    name: str
+    uid: int
+    namespace: str
+    round: int
+    has_expired: bool
 
 
 def pair_of(membership):
@@ -144,6 +159,11 @@ class State:
         # Each outcome that the manual leaves open, and whether this copy of the model assumes it.
         self.open = {}
         self.numbers = 0
+        self.has_chosen_id = False
+        # The number of the present round, all deletions so far, and all who have been an admin.
+        self.round = 0
+        self.deletions = []
+        self.admins = set()
 
     def copy(self):
         """Return a deep copy of the model.
