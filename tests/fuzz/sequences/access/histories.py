@@ -136,6 +136,10 @@ class _Author:
         self._joinable = self._groups + source.sample(BUILT_IN, self._one(0, 1))
         self._policies = [each for each in POLICIES if each not in without]
         self._plots = {plot: weight for plot, weight in PLOTS.items() if plot not in without}
+        if model.settings["mass_deletion_scope"] and "prune" in self._plots:
+            # A hold needs several deletions, and the scopes differ only across namespaces.
+            self._users = list(USERS)
+            self._plots["prune"] *= 10
         self._weights = {
             verb: weight * (1 if weight >= 10 else self._one(0, 1, 3))
             for verb, weight in WEIGHTS.items()
@@ -292,7 +296,10 @@ class _Author:
                 play(["rename_object", name, one(*CASCADES)]),
                 play(one(["rename_object", name, one(*CASCADES)], ["hand_over", name])),
             ],
-            "prune": [[["delete", each, "background"] for each in self._users + self._groups]],
+            "prune": [
+                [self._create(each) for each in self._users],
+                [["delete", each, "background"] for each in self._some(self._users + self._groups)],
+            ],
         }
         return plots[plot]
 
