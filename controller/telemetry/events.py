@@ -252,7 +252,7 @@ class EventReason(enum.StrEnum):
         "MarkRestored",
         (
             "The owner attribute of an account or group was set again, because somebody had "
-            "removed it or the cluster's id has changed."
+            "removed it or restored an older database."
         ),
         "Warning",
     )
