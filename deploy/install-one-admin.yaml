@@ -2154,6 +2154,7 @@ rules:
   - configmaps
   resourceNames:
   - lldap-operator-config
+  - lldap-operator-settings
   verbs:
   - get
 ---
@@ -2249,6 +2250,9 @@ spec:
         envFrom:
         - configMapRef:
             name: lldap-operator-config
+        - configMapRef:
+            name: lldap-operator-settings
+            optional: true
         env:
         - name: POD_NAME
           valueFrom:

@@ -124,7 +124,7 @@ def _list_foreign(foreign: Sequence[Held], servers: Servers) -> None:
     for (cluster, instance), held in holders.items():
         names = ", ".join(map(_full_name, held))
         is_same = instance == servers.settings.instance
-        advice = f" {how_to_replace(servers.operator, cluster)}." if is_same else ""
+        advice = f" {how_to_replace(servers.installed_operator, cluster)}." if is_same else ""
         complain(printable(f"Cluster {cluster}, instance {instance}, holds {names}.{advice}"))
 
 

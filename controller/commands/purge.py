@@ -61,7 +61,7 @@ def main(arguments: argparse.Namespace, servers: Servers) -> int:
         servers.passwords,
         say,
         complain=complain,
-        operator=servers.operator,
+        operator=servers.installed_operator,
     )
     return purge.run(user=arguments.user, group=arguments.group, dry_run=arguments.dry_run)
 

@@ -190,11 +190,27 @@ class Servers:
         now = self.clock.now()
         if self._found:
             return RunningOperator(self._found, Reader(self.rest), now=now)
+        found = self._own_operator
+        return RunningOperator(found, Reader(self.rest), self.environ, now=now) if found else None
+
+    @cached_property
+    def installed_operator(self) -> OperatorDeployment | None:
+        """The operator whose settings the command uses, for advice on where to change them.
+
+        Unlike `operator`, it is also known in the operator's Pod. It is None if the operator cannot
+        be found. Call `use_operator` first.
+        """
+        try:
+            found = None if self.operator else self._own_operator
+        except ConfigError:
+            return None
+        return found.deployment if found else self.operator
+
+    @cached_property
+    def _own_operator(self) -> Found | None:
         if not (pod_name := self.environ.get("POD_NAME")):
             return None
-        reader = Reader(self.rest)
-        found = find_own_operator(reader, self.setting("pod_namespace"), pod_name)
-        return RunningOperator(found, reader, self.environ, now=now) if found else None
+        return find_own_operator(Reader(self.rest), self.setting("pod_namespace"), pod_name)
 
     # --- the cluster -------------------------------------------------------------------------
 

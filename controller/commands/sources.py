@@ -62,7 +62,7 @@ def connect_sources(servers: Servers) -> Iterator[Sources]:
         passwords=servers.passwords,
         hash_key=None if key_file is None else read_hash_key(key_file),
         now=servers.clock.now(),
-        operator=servers.operator,
+        operator=servers.installed_operator,
         may_create_secrets=cache(partial(_may_create_secrets, servers)),
         find_mismatches=partial(_find_mismatches, servers),
     )

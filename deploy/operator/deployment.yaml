@@ -54,6 +54,11 @@ spec:
           envFrom:
             - configMapRef:
                 name: lldap-operator-config
+            # The user creates this ConfigMap, and its values win. No shipped manifest contains it,
+            # so an upgrade can neither reset nor prune it.
+            - configMapRef:
+                name: lldap-operator-settings
+                optional: true
           env:
             - name: POD_NAME
               valueFrom:

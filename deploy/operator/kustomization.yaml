@@ -22,6 +22,9 @@ resources:
   - deployment.yaml
   - poddisruptionbudget.yaml
   - networkpolicy.yaml
+  - settings-name.yaml
+configurations:
+  - kustomizeconfig.yaml
 # The ConfigMap's name must differ from the names of all other objects. Otherwise Kustomize would
 # also append the ConfigMap's hash to that name in the resourceNames of the Roles.
 configMapGenerator:

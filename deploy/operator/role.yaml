@@ -31,5 +31,5 @@ rules:
     verbs: [get]
   - apiGroups: [""]
     resources: [configmaps]
-    resourceNames: [lldap-operator-config]
+    resourceNames: [lldap-operator-config, lldap-operator-settings]
     verbs: [get]

@@ -24,7 +24,7 @@ def operator_of(manifests):
 def settings_of(manifests):
     """Return the operator's environment variables. Values from the downward API are empty."""
     (container,) = operator_of(manifests)["spec"]["template"]["spec"]["containers"]
-    (source,) = container["envFrom"]
+    (source,) = (each for each in container["envFrom"] if not each["configMapRef"].get("optional"))
     settings = dict(one(manifests, "ConfigMap", source["configMapRef"]["name"])["data"])
     settings |= {each["name"]: each.get("value", "") for each in container["env"]}
     assert settings.keys() <= {name.upper() for name in VARIABLES}
@@ -39,10 +39,13 @@ OF_HELM = {"checksum/config"} | {
 def comparable(manifests):
     """Return the manifests by identity, without the parts in which Helm and Kustomize differ.
 
-    These parts are some standard labels, the checksum annotation and the ConfigMap's hash suffix.
+    These parts are some standard labels, the checksum annotation, the ConfigMap's hash suffix, and
+    the user's own ConfigMap, which a Helm release does not read.
     """
     text = re.sub(r"(lldap-operator-config)-\w+", r"\1", json.dumps(manifests))
     objects = json.loads(text, object_hook=lambda o: {k: o[k] for k in o.keys() - OF_HELM})
     for each in objects:
         each["metadata"].setdefault("labels", {}).pop("app.kubernetes.io/name", None)
+        if each["kind"] == "Deployment":
+            del each["spec"]["template"]["spec"]["containers"][0]["envFrom"][1:]
     return {identity(each): each for each in objects}

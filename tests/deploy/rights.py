@@ -56,7 +56,12 @@ def asked(config, manifests):
     """Return the permissions needed by the operator, and by `doctor` in the operator's Pod."""
     home = config.pod_namespace
     (container,) = one(manifests, "Deployment")["spec"]["template"]["spec"]["containers"]
-    settings = container["envFrom"][0]["configMapRef"]["name"]
+    shipped = container["envFrom"][0]["configMapRef"]["name"]
+    deployment = one(manifests, "Deployment")["metadata"]
+    own = deployment["name"].replace("lldap-operator", "lldap-operator-settings")
+    # Of the Helm releases, only the one that can replace a raw manifest looks for that ConfigMap.
+    looks_for_own = len(container["envFrom"]) > 1 or deployment["name"] == "lldap-operator"
+    settings = [shipped, own] if looks_for_own else [shipped]
     policies = {
         Permission("get", "admissionregistration.k8s.io", f"validatingadmission{end}", name=name)
         for end in ("policies", "policybindings")
@@ -67,5 +72,5 @@ def asked(config, manifests):
         *policies,
         Permission("list", "", "pods", namespace=home),
         Permission("get", "apps", "deployments", namespace=home),
-        Permission("get", "", "configmaps", namespace=home, name=settings),
+        *(Permission("get", "", "configmaps", namespace=home, name=name) for name in settings),
     }

@@ -1,30 +1,28 @@
 """Tests that the settings of the page "Before production" are the same with every installer."""
 
+import re
+
 import pytest
 import yaml
 
 from tests.deploy.manifests import settings_of
-from tests.docs.readme import (
-    EDITS,
-    HELM_SETTINGS,
-    KUSTOMIZE_SETTINGS,
-    RAW_SETTINGS,
-    switch_on_safeguards,
-)
+from tests.docs.readme import HELM_SETTINGS, KUSTOMIZE_SETTINGS, SAFEGUARDS, SETTINGS
 from tests.support.cluster import documents
 from tests.support.fastyaml import parse_manifests
 from tests.support.helm import render
 from tests.support.kustomize import DEPLOY, build, one, overlay
 
-PRINTED = RAW_SETTINGS["data"]
+PRINTED = SAFEGUARDS | {"LLDAP_ADOPTION": SETTINGS["LLDAP_ADOPTION"]}
 MANIFEST = DEPLOY / "install.yaml"
 
 
 def test_commented_block_has_the_printed_safeguards_with_the_values_for_one_admin():
     before = settings_of(documents(MANIFEST))
-    after = settings_of(parse_manifests(switch_on_safeguards(MANIFEST.read_text())))
+    edited = re.sub(r'(?m)^  # (?=LLDAP_\w+: ")', "  ", MANIFEST.read_text())
+    after = settings_of(parse_manifests(edited))
     added = dict(after.items() - before.items())
-    assert added | {"LLDAP_ADOPTION": EDITS["LLDAP_ADOPTION"]} == PRINTED
+    assert len(added) == 5
+    assert added.items() <= SAFEGUARDS.items()
     assert added.items() <= settings_of(documents(DEPLOY / "install-one-admin.yaml")).items()
 
 
@@ -42,7 +40,7 @@ def test_printed_values_give_helm_the_settings_of_the_raw_manifest():
 @pytest.mark.slow
 @pytest.mark.envtest
 @pytest.mark.parametrize("how", ["--server-side", "--server-side=false"])
-def test_users_own_line_for_adoption_wins_over_the_marked_default(cluster, how):
+def test_users_own_line_for_adoption_wins_over_the_shipped_default(cluster, how):
     """The user adds a line from their copy of an earlier release, so the key appears twice."""
     (text,) = (each for each in MANIFEST.read_text().split("---\n") if "\ndata:\n" in each)
     text = text.replace("  LLDAP_INSTANCE:", "  LLDAP_ADOPTION: Never\n  LLDAP_INSTANCE:")

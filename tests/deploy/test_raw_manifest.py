@@ -4,14 +4,13 @@ test_life.py applies install.yaml to a real API server and runs the operator.
 """
 
 import json
-import re
 import shutil
 
 import pytest
 import yaml
 
 from controller.commands.generate.rawmanifest import FOLDERS, raw_manifest
-from controller.version import VERSION
+from controller.commands.plugin.ownsettings import SHIPPED
 from tests.support.cluster import documents
 from tests.support.docsetups import reconciler_settings
 from tests.support.kustomize import DEPLOY, build, identity, one
@@ -34,14 +33,8 @@ def test_raw_manifest_generator_rejects_unsupported_kustomization_field(tmp_path
         raw_manifest(tmp_path, {})
 
 
-def test_install_yaml_marks_the_adoption_the_url_the_username_and_the_image_for_editing():
-    marked = re.findall(r"# EDIT.*\n *(.*)", (DEPLOY / "install.yaml").read_text())
-    assert marked == [
-        "LLDAP_ADOPTION: IfUnprivileged",
-        "LLDAP_URL: http://lldap.lldap.svc:17170",
-        "LLDAP_ADMIN_USERNAME: admin",
-        f"image: lldap-operator:{VERSION}",
-    ]
+def test_doctor_knows_the_values_of_an_unedited_install_yaml():
+    assert one(documents(DEPLOY / "install.yaml"), "ConfigMap")["data"] == SHIPPED
 
 
 def test_generated_passwords_yaml_adds_only_the_components_rule_and_policy():

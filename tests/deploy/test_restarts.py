@@ -15,10 +15,12 @@ from controller.commands.doctor.pods import check_pods
 from controller.commands.servers import Servers
 from controller.process.clock import SystemClock
 from tests.controller.commands.plugin.installs import HOME, pod, secret
+from tests.docs.readme import SETTINGS
 from tests.support.cluster import new_cluster
+from tests.support.docnodes import variables_from_config_maps
 from tests.support.envtest import MERGE, wait_until
 from tests.support.fastyaml import parse_manifests
-from tests.support.helm import CHART, helm
+from tests.support.helm import CHART, HelmError, helm
 from tests.support.kustomize import DEPLOY
 
 pytestmark = [pytest.mark.slow, pytest.mark.envtest]
@@ -39,8 +41,7 @@ class Installation:
         path = f"/apis/apps/v1/namespaces/{HOME}/deployments/{HOME}"
         spec = self._api.call("GET", path).body["spec"]["template"]["spec"]
         (container,) = spec["containers"]
-        name = container["envFrom"][0]["configMapRef"]["name"]
-        data = self._api.call("GET", f"/api/v1/namespaces/{HOME}/configmaps/{name}").body["data"]
+        data = variables_from_config_maps(self._api, container)
         self._environ = data | {each["name"]: each.get("value") for each in container["env"]}
         self._environ |= {"POD_NAME": "running", "POD_NAMESPACE": HOME}
         self._api.call("DELETE", f"{PODS}/running")
@@ -106,6 +107,7 @@ def test_raw_manifest_is_outdated_only_between_a_change_and_the_restart(
 ):
     kubectl = installation.cluster.kubectl
     manifest = own_objects((DEPLOY / file).read_text())
+    manifest = manifest.replace("USERNAME: admin", "USERNAME: kubernetes")
     kubectl(*first, text=manifest)
     installation.restart()
     added = manifest.replace("  LOG_LEVEL: info\n", '  LOG_LEVEL: info\n  WORKERS: "3"\n')
@@ -155,3 +157,53 @@ def test_doctor_in_pod_names_the_permission_that_an_older_role_lacks(installatio
     kubectl("-n", HOME, "delete", "role", HOME)
     wait_until(lambda: installation.in_pod().startswith("unknown settings"), "the Role is gone")
     assert "needs to list pods in namespace lldap-operator" in installation.in_pod()
+
+
+def apply_own_settings(installation, **more):
+    metadata = {"name": "lldap-operator-settings", "namespace": HOME}
+    own = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": SETTINGS | more}
+    installation.cluster.kubectl(*SERVER_SIDE, text=json.dumps(own))
+
+
+def test_own_settings_are_missed_until_applied_and_outlast_each_raw_manifest(installation):
+    kubectl = installation.cluster.kubectl
+    missing = "ACTION  settings: ConfigMap lldap-operator/lldap-operator-settings does not exist"
+    manifest = own_objects((DEPLOY / "install.yaml").read_text())
+    kubectl(*SERVER_SIDE, text=manifest)
+    installation.restart()
+    assert installation.in_pod().startswith(missing)
+    apply_own_settings(installation, LLDAP_CLUSTER_ID="attic")
+    assert "started before the last change of LLDAP_ADMIN_USERNAME" in installation.in_pod()
+    installation.restart()
+    kubectl(*SERVER_SIDE, text=manifest)
+    installation.assert_fine()
+
+    kubectl(*SERVER_SIDE, text=own_objects((DEPLOY / "install-one-admin.yaml").read_text()))
+    installation.restart()
+    assert "overrides the values of LLDAP_CLUSTER_ID in" in installation.in_pod()
+
+    kubectl(*SERVER_SIDE, text=manifest)
+    kubectl("-n", HOME, "delete", "configmap", "lldap-operator-settings")
+    assert installation.in_pod().startswith(missing)
+    assert installation.by_plugin().startswith(missing)
+
+
+def test_helm_refuses_to_drop_own_settings_and_doctor_reports_later_differences(installation):
+    cluster = installation.cluster
+    there = (f"--kubeconfig={cluster.write_kubeconfig(cluster.admin)}", f"--namespace={HOME}")
+    helm("uninstall", HOME, "--ignore-not-found", *there)
+    apply_own_settings(installation)
+    values = {part: {"enabled": False} for part in ("crds", "policies", "userRoles")}
+    values["lldap"] = {
+        "url": SETTINGS["LLDAP_URL"],
+        "username": SETTINGS["LLDAP_ADMIN_USERNAME"],
+        "existingSecret": HOME,
+    }
+    with pytest.raises(HelmError, match=r"your values differ from it in LLDAP_ADOPTION\. Copy"):
+        helm("install", HOME, CHART, *there, values=values)
+    helm("install", "team", CHART, "--dry-run=server", *there, values=values | {"instance": "team"})
+    helm("install", HOME, CHART, *there, values=values | {"settings": {"LLDAP_ADOPTION": "Never"}})
+    installation.restart()
+    installation.assert_fine()
+    apply_own_settings(installation, WORKERS="3")
+    assert "copy these settings into values.yaml" in installation.in_pod()

@@ -5,8 +5,6 @@ import re
 from contextlib import contextmanager
 from dataclasses import replace
 
-import yaml
-
 from lldap import Credentials, Session
 from lldap.opaque import ClientV07, ClientV40
 from lldap.passwords import OwnCredentials, Passwords
@@ -14,7 +12,7 @@ from sandbox.apiserver.app import ApiServer
 from sandbox.lldap.transport import InProcessTransport
 from tests.docs.needs import Needs, namespaces_for_one_admin, needs_at
 from tests.docs.reader import Reader
-from tests.docs.readme import EDITS, switch_on_safeguards
+from tests.docs.readme import SAFEGUARDS, SETTINGS
 from tests.support.bed import ADMIN_PASSWORD, CALL_SECONDS, Bed
 from tests.support.docpages import ROOT, starts_with
 from tests.support.docsetups import (
@@ -31,7 +29,7 @@ from tests.support.fastyaml import parse_manifests
 from tests.support.lldap_session import log_in
 from tests.support.permissions import ACCOUNT, sandbox_access
 
-OWN_USER = EDITS["LLDAP_ADMIN_USERNAME"]
+OWN_USER = SETTINGS["LLDAP_ADMIN_USERNAME"]
 
 
 @functools.cache
@@ -51,13 +49,8 @@ def roles_for(needs):
 
 
 def _safeguards():
-    """Return the commented settings of install.yaml, except the cluster id, which the bed sets."""
-    manifest = (ROOT / "deploy/install.yaml").read_text()
-    before = manifest.splitlines()
-    after = switch_on_safeguards(manifest).splitlines()
-    settings = yaml.safe_load("\n".join(set(after) - set(before)))
-    del settings["LLDAP_CLUSTER_ID"]
-    return settings
+    """Return the settings of "Before production", except the cluster id, which the bed sets."""
+    return {name: value for name, value in SAFEGUARDS.items() if name != "LLDAP_CLUSTER_ID"}
 
 
 def settings_for(needs):
@@ -65,7 +58,7 @@ def settings_for(needs):
     own = {"LLDAP_ADMIN_USERNAME": OWN_USER}
     if needs.one_admin:
         return own | ONE_ADMIN | needs.settings
-    readme = {"LLDAP_ADOPTION": EDITS["LLDAP_ADOPTION"], "LLDAP_VIRTUAL_GROUP_NAMESPACE": HOME}
+    readme = {"LLDAP_ADOPTION": SETTINGS["LLDAP_ADOPTION"], "LLDAP_VIRTUAL_GROUP_NAMESPACE": HOME}
     return own | readme | (_safeguards() if needs.safeguards else {}) | needs.settings
 
 

@@ -1,57 +1,55 @@
 """Runs the README's steps and the page "Before production", for the docs and e2e tests."""
 
-import re
-
 import yaml
 
 from tests.docs.sections import ONE_ADMIN_ROUTE, README
 from tests.support.docpages import DOCS, blocks
 
 PRODUCTION = DOCS / "run/production.md"
+SETTINGS_FILE = "lldap-operator-settings.yaml"
 _ADMINS = DOCS / "guides/admins.md"
-_STEPS = README.read_text().splitlines()
-(_APPLY,) = (line for line in _STEPS if line.startswith("**4. Apply it."))
-(_EXAMPLE,) = (block.text for block in blocks(README) if block.file == "dana.yaml")
-PASSWORD = next(yaml.safe_load_all(_EXAMPLE))["stringData"]["password"]
-EDITS = dict(re.findall(r"^\| `(\w+)` \| `([^`]+)` \|", README.read_text(), re.MULTILINE))
-"""The example values of the README's table, by their keys in install.yaml."""
+_APPLY = "**4. Save your settings, and apply both files.**"
+_FILES = {block.file: block.text for block in blocks(README) if block.file}
+PASSWORD = next(yaml.safe_load_all(_FILES["dana.yaml"]))["stringData"]["password"]
+SETTINGS = yaml.safe_load(_FILES[SETTINGS_FILE])["data"]
+"""The values in the README's ConfigMap lldap-operator-settings."""
 (STEP_4,) = (block.text for block in blocks(README) if "-f install.yaml" in block.text)
 RAW_SETTINGS, KUSTOMIZE_SETTINGS, HELM_SETTINGS = (
     yaml.safe_load(block.text)
     for block in blocks(PRODUCTION)
     if block.language == "yaml" and not block.file
 )
-_RAW_MANIFEST = "### With the raw manifest"
+SAFEGUARDS = RAW_SETTINGS["data"]
+"""The values that "Before production" adds to that ConfigMap."""
+(APPLY_SETTINGS,) = (block.text for block in blocks(PRODUCTION) if SETTINGS_FILE in block.text)
+"""The commands that apply the settings file and restart the operator."""
 
 
-def follow_default_route(reader, folder, **own_values):
+def follow_default_route(reader, folder, image=""):
     """Run the README's commands in `folder`, up to the section on the setup for one admin.
 
-    The copy of install.yaml is edited only in the lines below an EDIT comment, so the route fails
-    if it needs a value that has no such mark.
+    `image` replaces the image that the README's command has written into install.yaml.
     """
     reader.go(README, stop=_APPLY)
-    values, manifest = EDITS | own_values, folder / "install.yaml"
-    marked = re.compile(r"(# EDIT.*\n *(\w+): ).*")
-    edited = marked.sub(lambda found: found[1] + values.pop(found[2]), manifest.read_text())
-    assert not values, f"install.yaml has no EDIT mark for {list(values)}"
-    manifest.write_text(edited)
+    if image:
+        manifest = folder / "install.yaml"
+        before, rest = manifest.read_text().split("image: registry.example.org/lldap-operator:")
+        manifest.write_text(f"{before}image: {image}\n" + rest.partition("\n")[2])
     reader.go(README, start=_APPLY, stop=ONE_ADMIN_ROUTE)
 
 
-def switch_on_safeguards(manifest):
-    """Return the text of install.yaml without the comment signs before the safeguards."""
-    return re.sub(r'(?m)^  # (?=LLDAP_\w+: ")', "  ", manifest)
+def edit_settings(folder, **values):
+    """Add or change values in the reader's settings file. The value None removes a setting."""
+    file = folder / SETTINGS_FILE
+    document = yaml.safe_load(file.read_text())
+    data = document["data"] | values
+    document["data"] = {name: value for name, value in data.items() if value is not None}
+    file.write_text(yaml.safe_dump(document, sort_keys=False))
 
 
 def follow_production_page(reader, folder):
-    """Follow "Before production" in `folder`, after `follow_default_route`.
-
-    The sample's cluster id is kept, as by a reader who overlooks the advice to use the present id.
-    """
-    reader.go(PRODUCTION, stop=_RAW_MANIFEST)
-    manifest = folder / "install.yaml"
-    manifest.write_text(switch_on_safeguards(manifest.read_text()))
-    reader.go(PRODUCTION, start=_RAW_MANIFEST)
+    """Follow "Before production" in `folder`, after `follow_default_route`."""
+    edit_settings(folder, **SAFEGUARDS)
+    reader.go(PRODUCTION)
     # The page links to this section for the first admin, grace.
     reader.go(_ADMINS, start="## Make an admin", stop="### A user in another namespace")

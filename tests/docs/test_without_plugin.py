@@ -8,7 +8,13 @@ import pytest
 from controller.commands.table import COMMANDS
 from lldap.opaque import Argon2
 from tests.docs.advice.places import BUILDER, NO_MESSAGES
-from tests.docs.readme import PASSWORD, follow_default_route, switch_on_safeguards
+from tests.docs.readme import (
+    APPLY_SETTINGS,
+    PASSWORD,
+    SAFEGUARDS,
+    edit_settings,
+    follow_default_route,
+)
 from tests.docs.sections import INSTALL
 from tests.support.cluster import new_cluster
 from tests.support.docnodes import cluster_walk
@@ -211,11 +217,8 @@ def test_each_way_without_the_plugin_works_on_the_readme_installation(tmp_path):
         for check in WITH_THE_DEFAULTS.values():
             check(engineer)
 
-        manifest = reader.shell.folder / "install.yaml"
-        manifest.write_text(switch_on_safeguards(manifest.read_text()))
-        reader.go(
-            DOCS / "run/production.md", start="### With the raw manifest", stop="### With Helm"
-        )
+        edit_settings(reader.shell.folder, **SAFEGUARDS)
+        engineer.type(APPLY_SETTINGS)
         for check in WITH_THE_SAFEGUARDS.values():
             check(engineer)
         assert not engineer.unused

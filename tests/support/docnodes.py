@@ -110,15 +110,25 @@ class Nodes:
         assert answer.status == 201, answer.body
 
 
+def variables_from_config_maps(api, container):
+    """Return the variables that the kubelet would give a container from its `envFrom`."""
+    variables = {}
+    for source in (each["configMapRef"] for each in container["envFrom"]):
+        answer = api.call("GET", f"/api/v1/namespaces/{HOME}/configmaps/{source['name']}")
+        assert answer.ok or source.get("optional"), answer.body
+        variables |= answer.body.get("data", {})
+    return variables
+
+
 def _settings(api):
-    """Return the cluster id, LLDAP_ADOPTION and the one-admin settings from the ConfigMap.
+    """Return the settings from the ConfigMaps that decide what the operator does.
 
     Other variables are left out, because the test supplies its own server addresses.
     """
     (container,) = api.call("GET", DEPLOYMENT).body["spec"]["template"]["spec"]["containers"]
-    name = container["envFrom"][0]["configMapRef"]["name"]
-    data = api.call("GET", f"/api/v1/namespaces/{HOME}/configmaps/{name}").body["data"]
+    data = variables_from_config_maps(api, container)
     wanted = {*ONE_ADMIN, "LLDAP_ADOPTION", "LLDAP_CLUSTER_ID"}
+    wanted |= {"LLDAP_MASS_DELETION_SCOPE", "WATCH_NAMESPACES"}
     return {variable: data[variable] for variable in data.keys() & wanted}
 
 

@@ -43,6 +43,18 @@ class OperatorDeployment:
     secrets: tuple[str, ...] = ()
     """The names of the Secrets that the operator's Pods have as `secret` volumes."""
     installer: Installer = Installer.MANIFEST
+    own_settings: str = ""
+    """The name of the user's own ConfigMap, or empty if the installer's file has the settings."""
+
+    @property
+    def settings_file(self) -> str:
+        """The file in which the user changes a setting, as a message names it."""
+        return f"{self.own_settings}.yaml" if self.own_settings else self.installer.value
+
+    @property
+    def settings_installer(self) -> Installer:
+        """The tool that applies `settings_file`. The user's own ConfigMap is a raw manifest."""
+        return Installer.MANIFEST if self.own_settings else self.installer
 
     def __str__(self) -> str:
         return f"Deployment {self.namespace}/{self.name}"

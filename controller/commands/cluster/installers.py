@@ -51,11 +51,11 @@ def how_to_set(operator: OperatorDeployment | None, **settings: str) -> str:
     pairs = settings.items()
     if operator is None:
         return f"set {' and '.join(map('='.join, pairs))} ({_PAGE} says where)"
-    if operator.installer is Installer.HELM:
+    if operator.settings_installer is Installer.HELM:
         paths = ((*_chart_value(name).rpartition(".")[::2], value) for name, value in pairs)
         lines = [f'`{k}: "{v}"`' + (above and f" under `{above}`") for above, k, v in paths]
         return f"in values.yaml, write {', and '.join(lines)}. Then upgrade the Helm release"
-    form = "`- {}={}`" if operator.installer is Installer.KUSTOMIZE else '`{}: "{}"`'
+    form = "`- {}={}`" if operator.settings_installer is Installer.KUSTOMIZE else '`{}: "{}"`'
     return f"write {' and '.join(form.format(*each) for each in pairs)} {_place(operator)}"
 
 
@@ -74,9 +74,9 @@ def locate_settings(operator: OperatorDeployment | None, message: str) -> str:
     # pattern also skips KUBECONFIG, which is the user's setting and not the operator's.
     words = dict.fromkeys(re.findall(r"\b[A-Z]+_[A-Z_]+\b", message))
     names = [each for each in words if each.lower() in VARIABLES and "PASSWORD" not in each]
-    if not names or operator is None or operator.installer.value in message:
+    if not names or operator is None or operator.settings_file in message:
         return ""
-    if operator.installer is Installer.HELM:
+    if operator.settings_installer is Installer.HELM:
         return "in values.yaml, " + ", ".join(f"{n} is `{_chart_value(n)}`" for n in names)
     return f"to change {' or '.join(names)}, write it {_place(operator)}"
 
@@ -114,7 +114,7 @@ def _chart_value(name: str) -> str:
 
 
 def _place(operator: OperatorDeployment) -> str:
-    if operator.installer is Installer.KUSTOMIZE:
+    if operator.settings_installer is Installer.KUSTOMIZE:
         return "under `literals` in kustomization.yaml, and apply that"
     restart = f"kubectl -n {operator.namespace} rollout restart deployment/{operator.name}"
-    return f"into the ConfigMap of the operator's manifest, apply that, and run `{restart}`"
+    return f"into the ConfigMap of {operator.settings_file}, apply that, and run `{restart}`"

@@ -39,8 +39,9 @@ def check_base_dn(servers: Servers, findings: DoctorFindings) -> None:
     try:
         served = _read_base_dn(url, config, servers.reach)
     except (OSError, UnicodeError, ConfigError) as error:
-        fix = "check LLDAP_LDAP_URL; if only applications may reach that port, ignore this"
-        findings.unknown(_SUBJECT, f"{url} gives no answer ({error})", fix)
+        found = f"{url} gives no answer ({error}), so the base DN is not checked either"
+        fix = "correct that address; if only applications may reach that port, ignore this"
+        findings.unknown("LLDAP_LDAP_URL", found, fix)
     except (sansldap.LDAPError, _NoRootDseError):
         fix = "use lldap's LDAP port: 3890 with ldap://, or 6360 with ldaps://"
         findings.wrong("LLDAP_LDAP_URL", f"{url} does not answer as lldap's LDAP port does", fix)
@@ -49,7 +50,8 @@ def check_base_dn(servers: Servers, findings: DoctorFindings) -> None:
             findings.ok(_SUBJECT, f"lldap serves {served} at {url}")
         else:
             found = f"it is {wanted}, but lldap serves {served}: no generated bind-dn works"
-            findings.wrong(_SUBJECT, found, how_to_set(servers.operator, LLDAP_BASE_DN=served))
+            fix = how_to_set(servers.installed_operator, LLDAP_BASE_DN=served)
+            findings.wrong(_SUBJECT, found, fix)
 
 
 def _normalize(name: str) -> list[str]:

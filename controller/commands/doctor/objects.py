@@ -77,7 +77,7 @@ class ObjectChecks:
         self._former_namespace(served, settings)
         self._secrets(users)
         if self._directory is not None:
-            operator = self._servers.operator
+            operator = self._servers.installed_operator
             now = self._servers.clock.now()
             self._compare(Inventory(self._directory, served, settings, operator, now))
         for each in users:

@@ -17,5 +17,6 @@ For example, `kubectl lldap doctor` without LLDAP_URL takes these steps:
 `Servers.use_operator` in `controller/commands/servers.py` runs these steps. Read that method first.
 
 `plan` and `doctor` also use `mismatches.py`, which finds out whether the operator's Pods run with
-these settings. `rollout.py` reads the status of the Pods for that.
+these settings. `rollout.py` reads the status of the Pods for that, and `ownsettings.py` checks the
+ConfigMap in which the user keeps their own settings.
 """

@@ -76,6 +76,16 @@ class Container:
             for key in self._data("configMap", each["configMapRef"])
         }
 
+    def config_maps(self) -> list[str]:
+        """Return the names of the ConfigMaps in `envFrom`. The values of a later one win."""
+        sources = self._spec.get("envFrom", [])
+        return [_name(each["configMapRef"]) for each in sources if "configMapRef" in each]
+
+    def read_config_map(self, name: str) -> dict[str, str] | None:
+        """Return the data of a ConfigMap in the Deployment's namespace, or None if it is absent."""
+        obj = self._reader.get("configmaps", name, self._namespace)
+        return None if obj is None else obj.get("data", {})
+
     def refers_to(self, name: str) -> bool:
         """Return whether a flag or a variable contains `$(name)`."""
         texts = [*self._words, *(each.get("value", "") for each in self._env)]

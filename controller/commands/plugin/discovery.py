@@ -14,6 +14,7 @@ from controller.api import DEFAULT_INSTANCE
 from controller.commands.cluster.connections import OperatorDeployment
 from controller.commands.cluster.installers import find_installer
 from controller.commands.plugin.container import Container
+from controller.commands.plugin.ownsettings import OwnSettings
 from controller.commands.plugin.reader import DiscoveryError, NotAllowedError, Reader
 from controller.commands.plugin.rollout import deployment_of
 from controller.configuration.values import unwrapped
@@ -120,6 +121,7 @@ def _operators_in(reader: Reader, namespace: str, accounts: Collection[str]) -> 
 def _found(obj: Object, reader: Reader) -> Found:
     pod = obj["spec"]["template"]["spec"]
     container = Container(obj, reader)
+    own_settings = OwnSettings(obj["metadata"]["name"], container)
     deployment = OperatorDeployment(
         namespace=obj["metadata"]["namespace"],
         name=obj["metadata"]["name"],
@@ -128,6 +130,7 @@ def _found(obj: Object, reader: Reader) -> Found:
         replicas=obj["spec"].get("replicas", 1),
         ready_replicas=obj.get("status", {}).get("readyReplicas", 0),
         installer=find_installer(obj),
+        own_settings=own_settings.name if own_settings.is_in_use() else "",
         secrets=tuple(
             each["secret"]["secretName"] for each in pod.get("volumes") or () if "secret" in each
         ),

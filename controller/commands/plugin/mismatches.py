@@ -1,8 +1,9 @@
 """Finds out whether the operator's Pods run with the settings that a command has read.
 
 A container reads its variables once, when it starts. If a user edits the ConfigMap and forgets the
-restart, or if the new Pods do not start, the old Pods keep their old settings. `plan` would then
-predict, for example, that an adoption is blocked, although the running operator adopts the account.
+restart, or if the new Pods do not start, the old Pods keep their old settings until their container
+restarts. `plan` would then predict, for example, that an adoption is blocked, although the running
+operator adopts the account.
 
 The operator does not publish its settings, so there are two ways to notice this:
 
@@ -21,6 +22,7 @@ from typing import Final
 from controller.commands.cluster.connections import Installer, OperatorDeployment
 from controller.commands.cluster.installers import is_generated_name
 from controller.commands.plugin.discovery import Found
+from controller.commands.plugin.ownsettings import OwnSettings
 from controller.commands.plugin.reader import Reader
 from controller.commands.plugin.rollout import Obstacle, Rollout, start_of
 from controller.commands.terminal.text import join_names
@@ -62,6 +64,7 @@ class RunningOperator:
     ) -> None:
         self.deployment = found.deployment
         self.rollout = Rollout(found.manifest, found.container, reader, now)
+        self.own_settings = OwnSettings(found.deployment.name, found.container)
         self._container = found.container
         self._own_environ = own_environ
 
@@ -69,11 +72,47 @@ class RunningOperator:
         """Return the reasons why the Pods may run with other settings than the command has read."""
         refused = self._refused_settings()
         found = [*refused.values(), *self._ignored_settings(but=refused), *self._unseen_flags()]
+        found += self._settings_without_effect()
         if self.rollout.has_old_pods:
             found.append(self._unfinished_rollout(is_refused=bool(refused)))
-        elif not refused and (outdated := self._describe_outdated_pods()):
+        if self.own_settings.is_missing():
+            # A restart alone would take the settings from the Pods that still have them.
+            return [self._missing_settings(), *found]
+        is_settled = not (refused or self.rollout.has_old_pods)
+        if is_settled and (outdated := self._describe_outdated_pods()):
             found.append(Mismatch("settings", outdated, _restart(self.deployment)))
         return found
+
+    # --- the user's own ConfigMap --------------------------------------------------------------
+
+    def _missing_settings(self) -> Mismatch:
+        operator = self.deployment
+        return Mismatch(
+            "settings",
+            f"ConfigMap {operator.namespace}/{self.own_settings.name} does not exist, so each Pod "
+            f"of {operator} that starts logs in to lldap as admin, lets teams adopt existing "
+            "accounts, and has no safeguards against deletions",
+            f"apply your {operator.settings_file}, which docs/run/install.md shows, and "
+            f"{_restart(operator)}",
+        )
+
+    def _settings_without_effect(self) -> Iterator[Mismatch]:
+        """Yield a mismatch if the operator does not get a value of the user's own ConfigMap."""
+        operator = self.deployment
+        own = self.own_settings
+        if not (names := own.without_effect()):
+            return
+        if own.is_read:
+            cause = "overrides them"
+            fix = "remove these settings from the Deployment's `env`, `args` and later `envFrom`"
+        else:
+            cause = "does not read that ConfigMap"
+            fix = f"copy these settings into {operator.settings_file}, then delete the ConfigMap"
+        found = (
+            f"the values of {join_names(names)} in ConfigMap {operator.namespace}/{own.name} have "
+            f"no effect, because {operator} {cause}"
+        )
+        yield Mismatch("settings", found, fix)
 
     # --- settings that the operator refuses or ignores -----------------------------------------
 
@@ -94,7 +133,7 @@ class RunningOperator:
                 each.variable: Mismatch(
                     each.variable,
                     f"{each.message.rstrip('.')}. Until then, no new Pod of {self.deployment} "
-                    "starts, and the running Pods keep their old settings",
+                    "starts, and the running Pods work only until their next restart",
                     _correct(self.deployment),
                     is_fault=True,
                 )
@@ -135,7 +174,7 @@ class RunningOperator:
 
     def _unfinished_rollout(self, *, is_refused: bool) -> Mismatch:
         operator = self.deployment
-        effect = "The old Pods keep their old settings"
+        effect = "The old Pods keep their old settings only until their next restart"
         if self.rollout.is_paused:
             target = f"deployment/{operator.name}"
             fix = f"run `kubectl -n {operator.namespace} rollout resume {target}`"
@@ -222,9 +261,9 @@ def _restart(operator: OperatorDeployment) -> str:
 
 
 def _correct(operator: OperatorDeployment) -> str:
-    place = f"correct the setting in {operator.installer.value}"
-    if operator.installer is Installer.HELM:
+    place = f"correct the setting in {operator.settings_file}"
+    if operator.settings_installer is Installer.HELM:
         return f"{place}, and upgrade the Helm release"
-    if operator.installer is Installer.KUSTOMIZE:
+    if operator.settings_installer is Installer.KUSTOMIZE:
         return f"{place}, and apply that"
     return f"{place}, apply that, and {_restart(operator)}"

@@ -125,3 +125,23 @@ and namespace. CHANGES are merged into the object.
 {{- end -}}
 {{- toYaml $data -}}
 {{- end }}
+
+{{/* Fails a first installation that would drop settings of the ConfigMap lldap-operator-settings.
+The Deployment of a raw manifest reads that ConfigMap, and the chart's Deployment does not. */}}
+{{- define "lldap-operator.checkOwnSettings" -}}
+{{- $own := "lldap-operator-settings" -}}
+{{- $isRead := contains (quote $own) (toJson .Values.extraEnvFrom) -}}
+{{- if and .Release.IsInstall (not $isRead) -}}
+  {{- $left := (lookup "v1" "ConfigMap" .Release.Namespace $own).data | default dict -}}
+  {{- $data := include "lldap-operator.settings" . | fromYaml -}}
+  {{- if eq ($left.LLDAP_INSTANCE | default "default") .Values.instance -}}
+    {{- $lost := list -}}
+    {{- range $variable, $value := $left -}}
+      {{- if ne $value (get $data $variable) }}{{ $lost = append $lost $variable }}{{ end -}}
+    {{- end -}}
+    {{- with $lost -}}
+      {{- fail (printf "the chart does not read the ConfigMap %s/%s, and your values differ from it in %s. Copy these settings into your values, or delete the ConfigMap to give them up" $.Release.Namespace $own (join ", " .)) -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
+{{- end }}

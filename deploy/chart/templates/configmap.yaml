@@ -1,4 +1,5 @@
 {{- include "lldap-operator.applySetup" . -}}
+{{- include "lldap-operator.checkOwnSettings" . -}}
 apiVersion: v1
 kind: ConfigMap
 metadata:

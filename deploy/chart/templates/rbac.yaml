@@ -58,7 +58,9 @@ groups would be lost if that namespace is deleted. */}}
   {{- if and (has "leases" .resources) .resourceNames }}
     {{- $_ := set . "resourceNames" (list (printf "lldap-operator-%s" $.Values.instance)) }}
   {{- end }}
-  {{- if has "configmaps" .resources }}
+  {{- /* The release that replaces a raw manifest may still read lldap-operator-settings, so that
+  doctor can report the settings that were left behind there. */}}
+  {{- if and (has "configmaps" .resources) (ne $name "lldap-operator") }}
     {{- $_ := set . "resourceNames" (list (printf "%s-config" $name)) }}
   {{- end }}
   {{- $namespace := has "lldapgroups" .resources | ternary $builtIn $.Release.Namespace }}

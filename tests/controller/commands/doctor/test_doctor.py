@@ -301,7 +301,7 @@ def test_doctor_fails_when_base_dn_differs_from_real_lldap(doctor_bed, version):
 def test_doctor_reports_base_dn_as_unchecked_without_reachable_ldap_url(doctor_bed, url):
     code, said = doctor_bed.doctor(LLDAP_BASE_DN="dc=a", LLDAP_LDAP_URL=url.format(*free_ports(1)))
     assert code == 0
-    assert "unknown LLDAP_BASE_DN: " in said
+    assert ("unknown LLDAP_LDAP_URL: " if url else "unknown LLDAP_BASE_DN: ") in said
     assert said.endswith("0 wrong, 1 not checked\n")
 
 

@@ -85,7 +85,7 @@ def test_discovery_still_requires_instance_flag_when_second_operator_is_unreadab
     [
         ("clusterrolebindings", "list clusterrolebindings.* --operator-namespace"),
         ("deployments", "list deployments.apps in namespace lldap-operator"),
-        ("configmaps", "get configmaps lldap-operator-config-"),
+        ("configmaps", "get configmaps lldap-operator-settings"),
         ("secrets", "get secrets lldap-operator in namespace lldap-operator.*deploy/plugin-role"),
     ],
 )
