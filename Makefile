@@ -38,9 +38,12 @@ demo: $(READY_TO_RUN) ## run the operator with a simulated API server and lldap,
 JOBS = 4
 PYTEST = $(BIN)/python -m pytest -n $(JOBS) --dist loadfile --no-loadscope-reorder
 
-test: JOBS = $(if $(ALL_CASES),4,2)
+# .ci/run sets CI_CASES, which runs every test, but only a sample of the largest tables of cases.
+EVERY_TEST = $(ALL_CASES)$(CI_CASES)
+
+test: JOBS = $(if $(EVERY_TEST),4,2)
 test: check ## run `make check`, the quick tests and a few slow ones; ALL_CASES=1 runs all tests (set KUBEBUILDER_ASSETS to also use a real API server)
-	$(PYTEST)$(if $(ALL_CASES),, --short)
+	$(PYTEST)$(if $(EVERY_TEST),, --short)
 
 quick: JOBS = 2
 quick: $(STAMP) ## run the tests, except the slow ones

@@ -1,5 +1,5 @@
-# Runs the random tests of `make histories` with new seeds each week. Pull requests always use the
-# same seeds.
+# Runs every case of every test each week, and the random tests of `make histories` with new seeds.
+# Pull requests run only a sample of the large tables of cases, and always use the same seeds.
 name: Histories
 on:
   schedule:
@@ -8,6 +8,10 @@ on:
 permissions:
   contents: read
 jobs:
+  all-cases:
+    uses: ./.github/workflows/test.yaml
+    with:
+      all-cases: true
   histories:
     runs-on: ubuntu-24.04
     timeout-minutes: 120

@@ -27,6 +27,8 @@ jobs:
     # A fork that publishes its parent's code only wants an image, and does not wait for the tests.
     if: needs.check.outputs.unchanged != 'true'
     uses: ./.github/workflows/test.yaml
+    with:
+      all-cases: true
   publish:
     needs: [check, test]
     # Without a status function such as cancelled(), GitHub would skip this job with the tests.

@@ -4,6 +4,11 @@ on:
   push:
     branches: [main]
   workflow_call:
+    inputs:
+      all-cases:
+        description: Run every case of the large tables, instead of a sample.
+        type: boolean
+        default: false
 permissions:
   contents: read
 jobs:
@@ -16,6 +21,7 @@ jobs:
         stage: [quick, servers, manual, random]
     env:
       STAGE: ${{ matrix.stage }}
+      ALL_CASES: ${{ inputs.all-cases && '1' || '' }}
       # Test lldap only on SQLite, because installing PostgreSQL and MariaDB needs root.
       LLDAP_DATABASES: sqlite
     steps:

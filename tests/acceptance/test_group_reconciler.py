@@ -1,5 +1,7 @@
 """Tests the required behaviour of an LldapGroup: apply, cleanup and the built-in groups."""
 
+import pytest
+
 from controller.api import BUILT_IN_ANNOTATION, INSTANCE_LABEL
 from tests.acceptance.observations import event_reasons, status_patch_types
 from tests.support.accounts import attributes
@@ -7,6 +9,8 @@ from tests.support.directory import Directory
 from tests.support.groups import before, group_ids, group_values
 from tests.support.kubectl import APPLY
 from tests.support.lifecycle import VERIFIED, VIRTUAL, alice_in_devs, becomes, delete
+
+pytestmark = pytest.mark.short
 
 ADMINS = "default--lldap-admin"
 SHOWN = ("True", "BuiltIn")

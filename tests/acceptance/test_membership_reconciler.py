@@ -10,6 +10,8 @@ from tests.support.groups import group_ids
 from tests.support.kubectl import APPLY
 from tests.support.lifecycle import POLICIES, VIRTUAL, alice_in_devs, becomes, delete, goes
 
+pytestmark = pytest.mark.short
+
 WAITS = ("False", "DependencyNotReady")
 
 

@@ -14,6 +14,8 @@ from tests.support.lifecycle import (
 from tests.support.live import Replica, new_lldap, running
 from tests.support.sandboxed import Sandbox
 
+pytestmark = pytest.mark.short
+
 
 def columns(bed, name="alice"):
     return Directory(bed).user(name).columns

@@ -22,6 +22,8 @@ from tests.support.lifecycle import (
     goes,
 )
 
+pytestmark = pytest.mark.short
+
 REFERENCE = {"name": "pw", "key": "password"}
 WAITS = ("False", "DependencyNotReady")
 NAME = "user-department"

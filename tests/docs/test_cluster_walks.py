@@ -70,6 +70,7 @@ def follow_readme(reader):
     assert reader.nodes.lldap.login("erik", password) == 200
 
 
+@pytest.mark.short
 def test_readme_steps_lead_from_install_yaml_to_a_login_and_working_examples(reader):
     """The operator runs with the token of its service account, so only its Roles apply."""
     follow_default_route(reader, reader.shell.folder)

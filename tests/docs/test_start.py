@@ -95,7 +95,7 @@ def test_start_page_commands_produce_the_documented_output(tmp_path):
 @pytest.mark.slow
 @needs_kubectl
 @pytest.mark.parametrize("order", list(itertools.permutations(STEPS)), ids=", ".join)
-@pytest.mark.sampled(every=6)
+@pytest.mark.sampled(every=6, ci=6)
 def test_existing_users_keep_access_when_guides_are_followed_in_any_order(order, tmp_path):
     with household(tmp_path) as reader:
         for page in order:

@@ -36,7 +36,11 @@ def name_of(page):
 
 @pytest.mark.slow
 @pytest.mark.skipif(not KUBECTL, reason=NO_KUBECTL)
-@pytest.mark.parametrize("page", HERE, ids=name_of)
+@pytest.mark.parametrize(
+    "page",
+    [pytest.param(page, marks=pytest.mark.short if page == README else ()) for page in HERE],
+    ids=name_of,
+)
 @pytest.mark.sampled(every=4)
 def test_commands_and_manifests_of_each_page_run_successfully_in_order(page, tmp_path):
     with installed_reader(page, tmp_path) as reader:

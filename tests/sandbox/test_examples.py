@@ -95,7 +95,7 @@ def test_example_manifests_cover_every_kind():
 
 
 @pytest.mark.parametrize("seed", range(SAMPLES))
-@pytest.mark.sampled(every=4)
+@pytest.mark.sampled(every=4, ci=4)
 def test_examples_applied_and_deleted_in_any_order_leave_lldap_unchanged(seed):
     chance = random.Random(seed)
     bed = bed_of_examples(seed)

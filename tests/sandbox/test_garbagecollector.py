@@ -175,6 +175,7 @@ def test_dependent_is_kept_only_while_an_owner_with_matching_uid_exists(leases):
 @pytest.mark.envtest
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(6))
+@pytest.mark.sampled(every=3, ci=3)
 def test_sandbox_collects_random_owner_trees_like_real_garbage_collector(real, seed):
     source, sandbox, names = random.Random(seed), SandboxLeases(seed), "abcdefgh"
     for number, name in enumerate(names):

@@ -1,7 +1,10 @@
-"""A pytest plugin that lets `make test` run only a sample of the expensive test cases.
+"""A pytest plugin that runs only a sample of the expensive test cases.
 
-`@pytest.mark.sampled(every=4)` keeps a quarter of the cases of a parametrised test. All cases run
-if ALL_CASES is set, as in `.ci/run`, or if the command line selects tests by path or with `-k`.
+`@pytest.mark.sampled(every=8, ci=2)` on a parametrised test keeps an eighth of its cases in a plain
+`make test`, and half of them if CI_CASES is set, as in `.ci/run`. Without `ci`, CI runs every case.
+A sample is the same in every run, and has at least one case.
+
+All cases run if ALL_CASES is set, or if the command line selects tests by path or with `-k`.
 """
 
 import os
@@ -11,6 +14,7 @@ from collections import defaultdict
 import pytest
 
 ALL_CASES = bool(os.environ.get("ALL_CASES"))
+CI_CASES = bool(os.environ.get("CI_CASES"))
 
 
 def sample(cases, *, every, first=0):
@@ -29,9 +33,12 @@ def pytest_collection_modifyitems(config, items):
     cases_by_test = defaultdict(list)
     for item in items:
         if mark := item.get_closest_marker("sampled"):
-            cases_by_test[item.function, mark.kwargs["every"]].append(item)
+            every = mark.kwargs.get("ci", 1) if CI_CASES else mark.kwargs["every"]
+            # Sample the cases on a real API server separately, so that the test keeps one of them.
+            is_real = item.get_closest_marker("envtest") is not None
+            cases_by_test[item.function, is_real, every].append(item)
     left_out = set()
-    for (_, every), cases in cases_by_test.items():
+    for (_, _, every), cases in cases_by_test.items():
         # Shuffle the cases in the same way in every run. In their own order, a fixed step could
         # always pick the same value of one parameter.
         cases.sort(key=lambda case: zlib.crc32(case.name.encode()))

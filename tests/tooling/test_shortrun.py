@@ -7,7 +7,6 @@ import sys
 import pytest
 
 from tests.support.kustomize import ROOT
-from tests.support.shortrun import SLOW_TESTS, is_named
 
 SETTINGS = """
 [pytest]
@@ -15,24 +14,9 @@ testpaths = suite
 addopts = -ra
 markers =
     sampled
+    short
     slow
     envtest
-"""
-CONFTEST = """
-from tests.support import shortrun
-
-shortrun.SLOW_TESTS = {
-    "suite/required": 1,
-    "suite/test_it.py::test_page[b]": 1,
-    "suite/test_it.py::test_page[c]": 1,
-    "suite/test_it.py::test_table": 4,
-}
-"""
-REQUIRED = """
-import pytest
-
-@pytest.mark.slow
-def test_required(): pass
 """
 SUITE = """
 import pytest
@@ -46,10 +30,11 @@ def test_server(): pass
 
 @pytest.mark.slow
 @pytest.mark.sampled(every=4)
-@pytest.mark.parametrize("page", "abcd")
+@pytest.mark.parametrize("page", [*"ad", *(pytest.param(p, marks=pytest.mark.short) for p in "bc")])
 def test_page(page): pass
 
 @pytest.mark.slow
+@pytest.mark.short(every=4)
 @pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("row", range(8))
 def test_table(row): pass
@@ -62,11 +47,9 @@ def test_table_of_contents(): pass
 @pytest.fixture
 def run(tmp_path):
     """Return a function that runs pytest on the small suite above, and returns the output lines."""
-    (tmp_path / "suite/required").mkdir(parents=True)
+    (tmp_path / "suite").mkdir()
     (tmp_path / "pytest.ini").write_text(SETTINGS)
-    (tmp_path / "conftest.py").write_text(CONFTEST)
     (tmp_path / "suite/test_it.py").write_text(SUITE)
-    (tmp_path / "suite/required/test_required.py").write_text(REQUIRED)
     environ = {
         "PATH": os.environ["PATH"],
         "PYTHONPATH": str(ROOT),
@@ -82,10 +65,10 @@ def run(tmp_path):
 
 
 @pytest.mark.slow
-def test_short_run_selects_quick_tests_and_named_slow_tests(run):
+def test_short_run_selects_quick_tests_and_marked_slow_tests(run):
     names = [line.partition("::")[2] for line in run("--short", "--co", "-q") if "::" in line]
     rows = [name for name in names if name.startswith("test_table[")]
-    others = {"test_quick", "test_skipped", "test_required", "test_page[b]", "test_page[c]"}
+    others = {"test_quick", "test_skipped", "test_page[b]", "test_page[c]"}
     assert len(rows) == 2
     assert set(names) - set(rows) == others
 
@@ -95,7 +78,7 @@ def test_short_run_selects_quick_tests_and_named_slow_tests(run):
 def test_last_lines_of_short_run_say_how_to_run_everything(run, options):
     *_, advice, result = run("--short", *options)
     assert advice.endswith("make test ALL_CASES=1")
-    assert " 6 passed" in result
+    assert " 5 passed" in result
 
 
 @pytest.mark.slow
@@ -108,24 +91,14 @@ def test_naming_file_or_keyword_runs_all_its_slow_tests(run, arguments, passed):
     assert "ALL_CASES" not in "".join(lines)
 
 
-@pytest.mark.slow
-def test_each_slow_test_of_short_run_exists():
-    paths = sorted({name.partition("::")[0] for name in SLOW_TESTS})
-    command = [sys.executable, "-m", "pytest", "--collect-only", "--quiet", *paths]
-    environ = os.environ | {"PYTEST_ADDOPTS": ""}
-    ran = subprocess.run(
-        command, cwd=ROOT, env=environ, capture_output=True, text=True, check=False
-    )
-    advice = "correct SLOW_TESTS in tests/support/shortrun.py"
-    assert ran.returncode == 0, f"{ran.stdout}{ran.stderr}If a file has moved, {advice}"
-    ids = ran.stdout.splitlines()
-    missing = [name for name in SLOW_TESTS if not any(is_named(each, name) for each in ids)]
-    assert missing == [], f"these tests no longer exist: {advice}"
-
-
 @pytest.mark.parametrize(
     ("arguments", "is_short"),
-    [(["test"], True), (["test", "ALL_CASES=1"], False), (["stage", "STAGE=servers"], False)],
+    [
+        (["test"], True),
+        (["test", "ALL_CASES=1"], False),
+        (["test", "CI_CASES=1"], False),
+        (["stage", "STAGE=servers"], False),
+    ],
 )
 def test_only_plain_make_test_is_a_short_run(arguments, is_short):
     command = ["make", "--dry-run", *arguments]

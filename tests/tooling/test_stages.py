@@ -2,13 +2,13 @@
 
 import os
 import re
-import shlex
 import subprocess
 import sys
 
 import pytest
 import yaml
 
+from tests.support import stages
 from tests.support.kustomize import ROOT
 
 WORKFLOW = yaml.safe_load((ROOT / ".github/workflows/test.yaml").read_text())
@@ -33,27 +33,30 @@ def is_suite(command):
     return command.startswith(".venv/bin/python -m pytest")
 
 
-def collect(*runs):
-    """Return the test ids that each run collects.
-
-    A single process does all the collecting, so that each test file is imported only once.
-    """
-    suites = [next(filter(is_suite, commands)) for commands in runs]
-    lines = [[*shlex.split(suite)[3:], "--collect-only", "--quiet"] for suite in suites]
-    program = f"import pytest\nfor each in {lines}: print('NEXT RUN'); assert not pytest.main(each)"
-    # Hide kubectl and Helm, to check that every test file can be imported without them.
-    environ = os.environ | {"PYTEST_ADDOPTS": "", "PATH": "", "XDG_CACHE_HOME": "/nonexistent"}
-    said = subprocess.check_output([sys.executable, "-c", program], cwd=ROOT, env=environ)
-    # Drop backslashes, because pytest escapes some test ids again at each collection.
-    said = said.replace(b"\\", b"")
-    return [re.findall(rb"(?m)^tests/\S+::.*", each) for each in said.split(b"NEXT RUN")[1:]]
-
-
 @pytest.mark.slow
+def test_every_test_file_can_be_imported_without_kubectl_and_helm():
+    environ = os.environ | {"PYTEST_ADDOPTS": "", "PATH": "", "XDG_CACHE_HOME": "/nonexistent"}
+    command = [sys.executable, "-m", "pytest", "--collect-only", "-qq"]
+    ran = subprocess.run(
+        command, cwd=ROOT, env=environ, capture_output=True, text=True, check=False
+    )
+    assert ran.returncode == 0, ran.stdout
+
+
 def test_each_test_runs_in_exactly_one_ci_stage(commands):
-    whole, *stages = collect(commands(), *map(commands, STAGES))
-    assert all(stages)
-    assert sorted(test for stage in stages for test in stage) == sorted(whole)
+    """`stage_of` gives each test one stage, so it is enough that CI selects each stage once."""
+    whole, *staged = (next(filter(is_suite, each)) for each in (commands(), *map(commands, STAGES)))
+    assert "--stage" not in whole
+    selected = [re.search(r" --stage[ =](\w+)$", each)[1] for each in staged]
+    assert sorted(selected) == sorted(stages.STAGES)
+
+
+@pytest.mark.parametrize("name", ["histories", "release"])
+def test_weekly_run_and_release_run_all_cases(name):
+    jobs = yaml.safe_load((ROOT / f".github/workflows/{name}.yaml").read_text())["jobs"]
+    (job,) = (each for each in jobs.values() if each.get("uses", "").endswith("/test.yaml"))
+    assert job["with"] == {"all-cases": True}
+    assert "inputs.all-cases" in WORKFLOW["jobs"]["test"]["env"]["ALL_CASES"]
 
 
 def test_each_check_other_than_pytest_runs_in_exactly_one_ci_stage(commands):

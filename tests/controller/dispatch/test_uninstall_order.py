@@ -124,7 +124,7 @@ def with_included_member(bed):
     return {"family": {"alice"}, "media": {"alice"}}
 
 
-@pytest.mark.sampled(every=4)
+@pytest.mark.sampled(every=4, ci=4)
 @with_both_setups
 @pytest.mark.parametrize(
     "order",
@@ -142,7 +142,7 @@ def test_included_member_stays_while_deleted_membership_waits_for_release(setup,
     assert not any(bed.exists(*each) for each in (membership, *order))
 
 
-@pytest.mark.sampled(every=4)
+@pytest.mark.sampled(every=4, ci=4)
 @with_both_setups
 @pytest.mark.parametrize(
     "kinds",

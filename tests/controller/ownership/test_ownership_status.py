@@ -84,7 +84,7 @@ def test_owner_attribute_is_not_restored_from_tampered_status(change):
 @pytest.mark.slow
 @pytest.mark.parametrize("restarted", [False, True])
 @pytest.mark.parametrize("kind", KINDS, ids=repr)
-@pytest.mark.sampled(every=4)
+@pytest.mark.sampled(every=4, ci=4)
 def test_forged_status_fields_cause_no_write_to_lldap(kind, restarted):
     """Forge each status field of a Ready object in turn, except for status.managed."""
     bed = world(Adoption.IF_UNPRIVILEGED)

@@ -106,6 +106,7 @@ def test_operator_recovers_from_outages_without_restarting_or_leaking_passwords(
     assert leaked == []
 
 
+@pytest.mark.short
 def test_shutdown_finishes_running_reconcile_and_releases_lease(servers):
     reached = threading.Event()
 

@@ -334,7 +334,7 @@ def assert_goes_on_in_each_order(setup, case):
     assert late == {}
 
 
-@pytest.mark.sampled(every=3)
+@pytest.mark.sampled(every=3, ci=3)
 @with_both_setups
 @pytest.mark.parametrize("name", CASES)
 def test_object_goes_on_when_name_becomes_free_in_any_order(setup, name):

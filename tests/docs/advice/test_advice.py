@@ -76,7 +76,7 @@ def name_of(row):
 @pytest.mark.slow
 @pytest.mark.skipif(not KUBECTL, reason=NO_KUBECTL)
 @pytest.mark.parametrize("row", [*table.REPAIRS, *table.READS], ids=name_of)
-@pytest.mark.sampled(every=4)
+@pytest.mark.sampled(every=4, ci=4)
 def test_command_advised_in_a_message_works_as_printed(admin, row):
     follow(admin, row)
 

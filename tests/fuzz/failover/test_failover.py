@@ -21,6 +21,7 @@ COUNT = int(os.environ.get("FAILOVERS", len(FAULTS)))
 
 @pytest.mark.slow
 @pytest.mark.timeout(180 * COUNT)
+@pytest.mark.short
 def test_replicas_write_only_while_holding_lease_during_failovers(tmp_path, pytestconfig):
     is_short = pytestconfig.getoption("short")
     count = COUNT

@@ -32,6 +32,7 @@ def test_sampled_fault_plans_reach_same_end_state_as_runs_without_faults():
 @pytest.mark.slow
 @pytest.mark.parametrize("path", sorted(KEPT.glob("*.json")), ids=lambda path: path.stem)
 @pytest.mark.sampled(every=6)
+@pytest.mark.short(every=100)
 def test_saved_regression_plan_passes(path):
     outcome = run(Plan.load(path))
     assert outcome.good, outcome.report()

@@ -67,7 +67,7 @@ def objects(bed, name):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("answer", ANSWERS)
-@pytest.mark.sampled(every=4)
+@pytest.mark.sampled(every=4, ci=4)
 def test_valid_objects_reconcile_without_delay_while_other_objects_keep_failing(answer):
     bed, hit = new_bed(), []
 

@@ -32,6 +32,7 @@ def _no_unexpected_errors(caplog):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("first", NUMBERS[::BATCH])
+@pytest.mark.short
 def test_operator_matches_access_model_on_random_event_sequences(first):
     counts, numbers = Counter(), range(first, min(first + BATCH, NUMBERS.stop))
     for number in numbers:

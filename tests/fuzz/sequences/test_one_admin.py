@@ -347,20 +347,26 @@ def foreseen(said):
     }
 
 
-@pytest.mark.parametrize("seed", sorted({*range(FIRST, FIRST + DAYS), *REGRESSIONS}))
-@pytest.mark.sampled(every=6)
+@pytest.mark.parametrize(
+    "seed",
+    [
+        pytest.param(seed, marks=pytest.mark.sampled(every=6, ci=1 if seed in REGRESSIONS else 6))
+        for seed in sorted({*range(FIRST, FIRST + DAYS), *REGRESSIONS})
+    ],
+)
 def test_invariants_hold_during_random_git_commits_and_web_ui_edits(seed):
     Day(seed).play(Day.ORDINARY)
 
 
 @pytest.mark.parametrize("seed", range(FIRST, FIRST + DAYS // 2))
-@pytest.mark.sampled(every=6)
+@pytest.mark.sampled(every=6, ci=6)
 def test_invariants_hold_during_random_edits_with_cluster_loss_or_full_prune(seed):
     Day(seed).play((*Day.ORDINARY, Day.disable_without_commit, *Day.DISASTERS))
 
 
 @pytest.mark.parametrize("disaster", Day.DISASTERS)
 @pytest.mark.parametrize("leaving", [Day.delete_account, Day.disable_without_commit])
+@pytest.mark.sampled(every=3, ci=3)
 def test_deleted_or_disabled_account_regains_no_access_after_cluster_loss_or_prune(
     leaving, disaster
 ):

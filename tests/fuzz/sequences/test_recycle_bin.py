@@ -166,6 +166,7 @@ def _own_attributes(row):
 
 
 @pytest.mark.parametrize("seed", range(int(os.environ.get("BIN_HISTORIES", "4"))))
+@pytest.mark.sampled(every=4, ci=4)
 def test_live_state_is_equal_with_and_without_recycle_bin_after_deletion_delay(seed):
     history = History(seed)
     for step in (history.schema, *[history.group, history.user] * 3):

@@ -195,7 +195,7 @@ def test_random_specs_cover_every_user_and_group_field():
 
 
 @pytest.mark.parametrize("form", EXPORTS)
-@pytest.mark.sampled(every=6)
+@pytest.mark.sampled(every=6, ci=6)
 def test_applying_exported_manifests_preserves_memberships_and_grants(home, form):
     reasons, specs, entries = home.reasons(), home.specs(), home.lldap.kept()
     home.run_and_apply(form)
@@ -226,7 +226,7 @@ def test_applying_exported_manifests_preserves_memberships_and_grants(home, form
 
 
 @pytest.mark.parametrize("form", CREATES)
-@pytest.mark.sampled(every=4)
+@pytest.mark.sampled(every=4, ci=4)
 def test_applying_output_of_create_preserves_existing_accounts_and_objects(home, form):
     reasons, specs, entries = home.reasons(), home.specs(), home.lldap.dump()
     home.run_and_apply(form)

@@ -109,7 +109,7 @@ def follow(cli_bed, advice, said):
 
 @pytest.mark.parametrize("line", COMMANDS)
 @pytest.mark.parametrize("state", STATES)
-@pytest.mark.sampled(every=4)
+@pytest.mark.sampled(every=4, ci=4)
 def test_disable_enable_and_reset_succeed_or_give_working_advice_in_every_account_state(
     cli_bed, state, line
 ):

@@ -40,8 +40,9 @@ def test_each_reason_of_an_unready_object_has_a_row_for_each_of_its_kinds():
 
 
 @pytest.mark.slow
-@pytest.mark.sampled(every=16)
+@pytest.mark.sampled(every=16, ci=12)
 @pytest.mark.parametrize(("setup", "name", "obstacle", "kind"), list(cells()))
+@pytest.mark.short(every=64)
 def test_access_ends_or_status_says_that_the_change_is_not_applied(setup, name, obstacle, kind):
     way = WAYS[name]
     world = World(setup, obstacle.home)

@@ -44,7 +44,7 @@ BY_PROBES = "refused connection"
 @pytest.mark.parametrize("fault", FAULTS)
 @pytest.mark.parametrize("path", [REGISTER_START, REGISTER_FINISH, PROOF_START])
 @pytest.mark.parametrize("policy", ["Manage", "InitialOnly"])
-@pytest.mark.sampled(every=4)
+@pytest.mark.sampled(every=4, ci=4)
 def test_password_works_after_one_registration_request_fails(bed, policy, path, fault):
     bed.secret("pw", FIRST)
     bed.group("first")

@@ -52,7 +52,7 @@ def test_password_is_registered_again_only_if_its_opaque_version_differs_from_se
 @pytest.mark.slow
 @pytest.mark.parametrize("policy", ["Manage", "InitialOnly"])
 @pytest.mark.parametrize("number", range(1, 16))
-@pytest.mark.sampled(every=4)
+@pytest.mark.sampled(every=4, ci=4)
 def test_ready_user_can_log_in_after_opaque_upgrade_at_any_request(bed, number, policy):
     """With two users, the OPAQUE version detected for the first is reused for the second."""
     bed.secret("pw", FIRST)
