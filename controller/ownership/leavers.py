@@ -57,6 +57,22 @@ def stays_deleted(settings: Settings, mirror: Mirror, user: Resource) -> bool:
     }
 
 
+def describe_recreation(mirror: Mirror, user: Resource) -> str:
+    """Return a clause that says why the LldapUser's deleted account was created again."""
+    status = OwnershipStatus(user.recorded)
+    policy = user.spec.get("passwordPolicy", PasswordPolicy.MANAGE)
+    if user.annotations.get(RECREATE_ANNOTATION) == status.uuid:
+        return f"the annotation {RECREATE_ANNOTATION} asked for it"
+    if not status.is_from_server(mirror.server_uuid):
+        return "lldap has a new database"
+    if policy in _OF_PEOPLE:
+        return "LLDAP_RECREATE_DELETED_ACCOUNTS is true"
+    return (
+        f"its passwordPolicy is {policy}, as for an application. An account stays deleted only "
+        "with InitialOnly, GenerateOnce or Ignore, and LLDAP_RECREATE_DELETED_ACCOUNTS=false"
+    )
+
+
 def is_namesake(settings: Settings, mirror: Mirror, user: Resource, entry: Entry) -> bool:
     """Return whether the account has the LldapUser's username but belongs to another person.
 

@@ -16,6 +16,7 @@ from controller.login.status import LOST_GROUPS, PasswordStatus
 from controller.ownership.adoption import AdoptionRules, AdoptionState
 from controller.ownership.entries import Entry, kind_of
 from controller.ownership.formerowner import TAKEN_FROM
+from controller.ownership.leavers import describe_recreation
 from controller.ownership.ownerattribute import OwnerAttribute, OwnerOrigin, parse_owner
 from controller.ownership.ownership import Ownership
 from controller.ownership.pending import MadeAccount, PendingStatuses
@@ -346,14 +347,23 @@ class EntryReconciler:
         self.telemetry.events.normal(ctx.resource, EventReason.CREATED, note)
         stored = OwnershipStatus(ctx.resource.recorded)
         if stored.is_for_other_entry(ctx.observed.uuid):
-            note = (
-                f"{ctx.label} was gone from lldap, and {ctx.resource.key} has made a new one "
-                "with another uuid and only what the manifests declare. It counts as created by "
-                "the operator. To remove it for good, delete the object"
-            )
-            self.telemetry.events.warning(ctx.resource, EventReason.CREATED_AGAIN, note)
+            self._warn_of_recreation(ctx)
             if stored.is_from_server(self.directory.mirror.server_uuid):
                 ctx.drift.undid(UndoneType.DELETED)
+
+    def _warn_of_recreation(self, ctx: P) -> None:
+        resource = ctx.resource
+        why = ""
+        remove = "To remove it for good, delete"
+        if resource.kind == LLDAP_USER.kind:
+            why = f", because {describe_recreation(self.directory.mirror, resource)}"
+            remove = "If the person has left, set disabled: true, or delete"
+        note = (
+            f"{ctx.label} was gone from lldap, and {resource.kind} {resource.key} has created it "
+            f"again{why}. It has another uuid and only what the manifests declare, and counts as "
+            f"created by the operator. {remove} the object with deletionPolicy: Delete"
+        )
+        self.telemetry.events.warning(resource, EventReason.CREATED_AGAIN, note)
 
     def _recover_lost_create(self, ctx: P, creator: EntryCreator[P], error: LldapError) -> Entry:
         """Return the new account or group if lldap created it although the request failed.

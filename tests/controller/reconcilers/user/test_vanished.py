@@ -5,7 +5,7 @@ import pytest
 from controller.api import DRY_RUN_ANNOTATION, PAUSED_ANNOTATION
 from controller.api.names import RECREATE_ANNOTATION
 from tests.controller.reconcilers.recyclebin.helpers import USER, VERIFIED
-from tests.support.access import groups_of, password_in
+from tests.support.access import groups_of, password_in, warnings
 from tests.support.accounts import status
 from tests.support.bed import Bed
 from tests.support.directory import Directory
@@ -42,11 +42,29 @@ def test_account_deleted_in_lldap_stays_deleted_after_restart_edit_pause_or_dry_
     assert not Directory(bed).has_user("alice")
 
 
+@pytest.mark.parametrize(
+    "remedy", [{"disabled": True}, {"deletionPolicy": "Delete"}], ids=["disable", "delete"]
+)
+def test_created_again_warning_says_why_account_returned_and_how_to_remove_person(remedy):
+    bed = deleted_alice("Generate")
+    password = password_in(bed, "alice-password")
+    assert bed.login("alice", password) == 200
+    (warning,) = warnings(bed, "CreatedAgain")
+    assert "because its passwordPolicy is Generate" in warning
+    assert "set disabled: true, or delete the object with deletionPolicy: Delete" in warning
+    bed.user("alice", passwordPolicy="Generate", **remedy)
+    if "deletionPolicy" in remedy:
+        bed.delete(USER, "alice")
+    bed.run(20, step=10)
+    assert bed.login("alice", password) == 401
+
+
 def test_recreate_annotation_recreates_deleted_account_only_once():
     bed = deleted_alice()
     bed.annotate(USER, "alice", RECREATE_ANNOTATION, status(bed)["uuid"])
     bed.run(20, step=10)
     assert (bed.ready(USER, "alice"), groups_of(bed, "alice")) == (VERIFIED, {"staff"})
+    assert "recreate asked for it" in warnings(bed, "CreatedAgain")[0]
     assert bed.login("alice", password_in(bed, "alice-password")) == 200
     Directory(bed).delete_user("alice")
     bed.run(30, step=10)
