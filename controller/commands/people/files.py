@@ -87,6 +87,12 @@ class Files:
             unread = join_names([f"{e.path} ({e.why})" for e in existing.find_unread(user.kind)])
             where = f". It may be in {unread}" if unread else " (a patch does not count)"
             raise OutputError(f"no readable file in {self.path} has {user.key}{where}")
+        # Flux and Argo CD can override a manifest's namespace from outside this repository.
+        if not application_of(user.raw) and existing.is_applied_elsewhere(written, user.namespace):
+            raise OutputError(
+                f"LldapUser {user.key} has no file in {self.path}, because {written.file.path} is "
+                "applied to another namespace"
+            )
         if why := describe_other_sources(existing, written, field):
             raise OutputError(why)
         return written

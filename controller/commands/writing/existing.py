@@ -1,6 +1,7 @@
 """Indexes the manifests in an output folder, so that they are found even in renamed files."""
 
 import codecs
+import os
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
@@ -274,6 +275,18 @@ class Existing:
             and not is_built_in(_identity(each.body)[-1])
         )
         return max(sorted(counts), key=counts.__getitem__, default=None)
+
+    def is_applied_elsewhere(self, written: ExistingManifest, namespace: str) -> bool:
+        """Return whether applying the manifest is known to put its object into another namespace.
+
+        A kustomization's `namespace` overrides that of the manifest. A namespace that is missing or
+        has a variable may become any namespace.
+        """
+        folder = Path(os.path.realpath(written.file.path)).parent
+        repository = self.repository
+        moving = repository.kustomizations.find_settings("namespace", folder) if repository else []
+        applied = [str(each.fields["namespace"]) for each in moving] or [written.namespace]
+        return not any(not each or may_become(each, namespace) for each in applied)
 
     def find_copies(self, written: ExistingManifest) -> list[ExistingManifest]:
         """Return `written` and the other indexed manifests with the same kind and name in lldap."""

@@ -111,6 +111,31 @@ def test_disable_locks_out_admin_whose_lldapuser_says_not_adopted(cli_bed, has_f
     assert_stays_locked_out_without_object_in_auth(cli_bed)
 
 
+@pytest.mark.parametrize("has_kustomization", [True, False], ids=["kustomized", "plain"])
+def test_repeated_disable_does_not_edit_file_of_object_in_other_namespace(
+    cli_bed, has_kustomization
+):
+    refuse_admin_in_auth(cli_bed)
+    if not has_kustomization:
+        Path("accounts/kustomization.yaml").unlink()
+    cli_bed.must("disable walt --yes --output accounts", code=1)
+    said = cli_bed.must("disable walt --yes --output accounts", code=1)
+    assert "LldapUser people/walt has no file in accounts" in said
+    assert cli_bed.is_out("walt")
+
+
+def test_disable_edits_file_whose_namespace_a_kustomization_overrides(cli_bed):
+    cli_bed.bed.user("walt")
+    wait(cli_bed.bed)
+    metadata = {"name": "walt", "namespace": "auth"}
+    spec = {"username": "walt", "email": "walt@example.org"}
+    body = {"apiVersion": API_VERSION, "kind": USER, "metadata": metadata, "spec": spec}
+    write({"lldap/base/walt.yaml": body})
+    write({"lldap/base/kustomization.yaml": {"namespace": "people", "resources": ["walt.yaml"]}})
+    cli_bed.must(DISABLE)
+    assert "disabled: true" in Path("lldap/base/walt.yaml").read_text()
+
+
 @pytest.mark.parametrize("flags", ["", "-n auth --output accounts"])
 @pytest.mark.parametrize("has_file", [True, False], ids=["with file", "without file"])
 def test_disable_advises_working_command_if_lldapuser_says_not_adopted(cli_bed, has_file, flags):
