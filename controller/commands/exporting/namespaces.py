@@ -14,6 +14,7 @@ from controller.commands.writing.manifest import Manifest
 from controller.commands.writing.manifests import Content
 from controller.commands.writing.report import Report, entry_label
 from controller.configuration.config import mistaken
+from controller.configuration.values import Adoption
 from controller.kubernetes.cache import targets_of
 from controller.ownership.adoption import last_owner
 from controller.ownership.entries import Entry, is_reserved, kind_of, name_of
@@ -25,7 +26,7 @@ from lldap.names import BUILT_IN_GROUPS
 def check_adoption(
     made: Sequence[Manifest], content: Content, report: Report, *, folders_namespace: str | None
 ) -> None:
-    """Report the manifests whose namespace may not adopt their privileged account or group.
+    """Report the manifests whose namespace may not adopt their account or group uninvited.
 
     The operator would refuse them with the reason NotAdopted. Nothing is checked if the cluster was
     not read.
@@ -44,11 +45,20 @@ def check_adoption(
     }
     kinds = {kind_of(each).kind: kind_of(each) for each in entries.values()}
     refused: dict[str, list[str]] = {}
+    uninvited = []
     for manifest in (each for each in made if each.kind in kinds):
         (lldap_name,) = targets_of(kinds[manifest.kind])(manifest.body)
         entry = entries.get((manifest.kind, lldap_name))
         if entry and _is_too_privileged(entry, manifest.namespace, content):
             refused.setdefault(manifest.namespace, []).append(entry_label(entry))
+        elif entry and _needs_adoption(entry, manifest.namespace, content):
+            uninvited.append(entry_label(entry))
+    if uninvited and settings.adoption is Adoption.NEVER:
+        report.note(
+            "LLDAP_ADOPTION is Never, so the new objects may not adopt "
+            f"{join_names(sorted(uninvited))}. Before you apply them, run this command again "
+            "with --invite"
+        )
     trusted = settings.virtual_group_namespace
     for namespace, names in refused.items():
         problem = (
@@ -80,19 +90,24 @@ def can_lock_out(user: User, namespace: str, content: Content) -> bool:
     return not (is_protected or _is_too_privileged(user, namespace, content))
 
 
+def _needs_adoption(entry: Entry, namespace: str, content: Content) -> bool:
+    """Return whether an object in `namespace` needs LLDAP_ADOPTION to get the account or group.
+
+    It does not if the entry already has an object, is invited there, or was owned there before.
+    """
+    owner_attr = parse_owner(entry.attributes)
+    former = last_owner(entry)
+    is_invited = isinstance(owner_attr, Invitation) and owner_attr.namespace == namespace
+    was_owned = former is not None and former.namespace == namespace
+    return not (is_invited or was_owned or content.live_objects.has_object(entry))
+
+
 def _is_too_privileged(entry: Entry, namespace: str, content: Content) -> bool:
     """Return whether the account or group is too privileged to be adopted from `namespace`."""
     settings = content.live_objects.settings
-    owner_attr = parse_owner(entry.attributes)
-    former = last_owner(entry)
-    if (
-        settings is None
-        or settings.may_write_privileged(namespace)
-        or content.live_objects.has_object(entry)
-    ):
+    if settings is None or settings.may_write_privileged(namespace):
         return False
-    is_invited = isinstance(owner_attr, Invitation) and owner_attr.namespace == namespace
-    if is_invited or (former and former.namespace == namespace):
+    if not _needs_adoption(entry, namespace, content):
         return False
     if isinstance(entry, User):
         return any(_is_closed(each, namespace, content) for each in _groups_of(entry, content))

@@ -68,4 +68,4 @@ def _choose(written: ExistingManifest, entry: Entry | None, privileged: set[str]
     # account has been removed from its groups in lldap.
     names_built_in = any(map(is_built_in, names_in(spec, "groups")))
     is_member = names_built_in or (entry and entry.id in privileged)
-    return policies.RETAIN_PRIVILEGED if is_member else policies.DELETE
+    return policies.RETAIN_PRIVILEGED if is_member else policies.DELETE_PERSON

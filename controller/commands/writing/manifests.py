@@ -316,7 +316,8 @@ class _ManifestBuilder:
                     "into the new file, or use the former file instead"
                 )
                 return {policies.POLICY: policies.RETAIN_APPLICATION}
-            stated = policies.DELETE if self._content.has_guards else policies.RETAIN_UNGUARDED
+            has_guards = self._content.has_guards
+            stated = policies.DELETE_PERSON if has_guards else policies.RETAIN_UNGUARDED
             is_privileged = entry.id in self._privileged
             return {policies.POLICY: policies.RETAIN_PRIVILEGED if is_privileged else stated}
         policy = self._content.deletion_policy

@@ -29,6 +29,8 @@ RETAIN_PRIVILEGED: Final = Commented(_RETAIN, "an admin or an application may de
 RETAIN_GROUP: Final = Commented(_RETAIN, "Delete would take the group from all its members")
 RETAIN_SCHEMA: Final = Commented(_RETAIN, "Delete would erase everybody's values")
 RETAIN_UNGUARDED: Final = Commented(_RETAIN, "Delete needs the recycle bin and its guard")
+# An adopted account would stay without this policy, so the file says what the policy does.
+DELETE_PERSON: Final = Commented(DELETE, "deleting this object destroys the person's password")
 # These annotations stop Argo CD and Flux from pruning the LldapGroup of a built-in group, which
 # cannot have a deletionPolicy. The operator would recreate a deleted LldapGroup without its
 # spec.allowedNamespaces.
@@ -60,7 +62,7 @@ def describe_policies(specs: Sequence[Mapping[str, Any]], config: Config) -> Ite
     when = f"after {duration(config.lldap_deletion_delay_seconds)}; a mass deletion is held"
     deleted = [each for each in specs if each.get(POLICY) == DELETE]
     if any("username" in each for each in deleted):
-        yield f"Deleting a person destroys the password {when}."
+        yield f"People get {POLICY}: {DELETE}. Deleting their objects destroys passwords {when}."
         yield (
             "adopt cannot tell a hand-made service account from a person: "
             f"write {POLICY}: {_RETAIN} into its file."

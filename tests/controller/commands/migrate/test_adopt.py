@@ -12,9 +12,17 @@ from controller.commands.writing.report import Report
 from controller.harness import Resource
 from tests.support.commandline import BedServers, settings_of
 from tests.support.directory import Directory, owner_attr
+from tests.support.docsetups import ONE_ADMIN
 from tests.support.manifestfiles import validate
 from tests.support.migration import apply_text, export
-from tests.support.oneadmin import PAST_THE_DELAY, command, has_own_password, one_admin_bed, wait
+from tests.support.oneadmin import (
+    PAST_THE_DELAY,
+    command,
+    has_own_password,
+    one_admin_bed,
+    restart,
+    wait,
+)
 
 BOB = Path("accounts/people/users/bob.yaml")
 ADOPTED = {"alice": "Retain", "gitea": "Retain", "bob": "Delete", "family": "Retain"}
@@ -50,11 +58,26 @@ def apply(bed):
     wait(bed)
 
 
+def test_adopt_advises_invitations_if_adoption_is_never(bed):
+    never = {"LLDAP_ADOPTION": "Never"}
+    restart(bed, **never)
+    environ = ONE_ADMIN | settings_of(bed) | never
+    said = run(bed, "adopt bob", environ=environ)[1]
+    assert (
+        'not adopt group "family", user "bob". Before you apply them, run this command again'
+        in said
+    )
+    assert "--invite" not in run(bed, "adopt bob --invite", environ=environ)[1]
+    apply(bed)
+    assert bed.ready("LldapUser", "bob") == ("True", "Verified")
+
+
 def test_adopt_gives_people_deletion_policy_delete_and_admins_and_applications_retain(bed):
     Directory(bed).make_attribute("room")
     code, said = run(bed, "adopt")
     assert (code, "logged in" in said) == (0, False)
-    assert "Deleting a person destroys the password after 5 minutes" in said
+    assert "get deletionPolicy: Delete. Deleting their objects destroys passwords after 5" in said
+    assert "Delete # deleting this object destroys the person's password" in texts()["bob"]
     assert "service account from a person: write deletionPolicy: Retain" in said
     assert "leaves lldap as it is: alice, family, gitea." in said
     assert "Retain # Delete would take the group from all its members" in texts()["family"]
