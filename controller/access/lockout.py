@@ -32,6 +32,11 @@ def seems_locked_out(user: User) -> bool:
     return is_locked_out(user) or (has_disabled_address(user) and read_record(user) is None)
 
 
+def reports_lock_out(user: Resource) -> bool:
+    """Return whether the LldapUser's Ready condition says that its account is locked out."""
+    return ready_of(user.recorded).get("reason") in {Reason.DISABLED, Reason.EXPIRED}
+
+
 def accounts_to_lock_out(view: CacheView) -> Iterator[User]:
     """Yield the accounts of disabled or expired LldapUsers, and those past their deletion delay.
 
@@ -57,9 +62,7 @@ def count_pending_lock_outs(view: CacheView) -> int:
         return user is not None and (not is_locked_out(user) or bool(mirror.groups_of(user.id)))
 
     unconfirmed = {
-        lldap_name_of(each)
-        for each in _disabled_objects(view)
-        if ready_of(each.recorded).get("reason") not in {Reason.DISABLED, Reason.EXPIRED}
+        lldap_name_of(each) for each in _disabled_objects(view) if not reports_lock_out(each)
     }
     if not mirror.loaded:
         return len(unconfirmed)

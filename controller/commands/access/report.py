@@ -139,14 +139,15 @@ def _rows_of(view: CacheView, user: User) -> list[tuple[int | None, Row]]:
         is_member = group.id in plan.account.group_ids
         is_asked = any(each.state is GrantState.ACTIVE for each in decision.evaluations)
         if is_member or (is_asked and not plan.account.disabled):
+            delays = _delay_ends(user, group) if is_member else {}
             row = Row(
                 user=user.id,
                 user_state=state,
                 group=group.display_name,
                 group_state=_state(group),
                 is_member=is_member,
-                reasons=tuple(dict.fromkeys(_reasons(plan, decision))),
-                until=ends.get(group.id),
+                reasons=(*dict.fromkeys(_reasons(plan, decision)), *delays),
+                until=min(filter(None, [ends.get(group.id), *delays.values()]), default=None),
             )
             rows.append((group.id, row))
     if not plan.account.disabled:
@@ -225,6 +226,24 @@ def _ends(
         for each in plan_access(replace(view, now=moment), account.user, groups).decisions:
             if each.verdict is Verdict.LEAVE and each.group.id not in leaving:
                 ends.setdefault(each.group.id, moment)
+    return ends
+
+
+def _delay_ends(user: User, group: Group) -> dict[str, datetime.datetime]:
+    """Return when the recycle bin will end this membership, by the remark for the row's reasons.
+
+    That happens at the lock-out of the deleted account or group. A held deletion has no such time,
+    unless the account has an expiry.
+    """
+    remarks: list[tuple[Entry, str]] = [
+        (user, "the user can still log in until the lock-out"),
+        (group, "the deleted group keeps its members until it is emptied"),
+    ]
+    ends = {}
+    for entry, remark in remarks:
+        state = recycle_state(entry)
+        if state and not state.is_locked_out and (state.expires_at or not state.held):
+            ends[remark] = state.lock_out_at
     return ends
 
 

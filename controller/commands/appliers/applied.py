@@ -58,7 +58,11 @@ def is_unapplied_lock_out(user: Resource, now: datetime.datetime) -> bool:
 def how_to_settle(*usernames: str, instance: str) -> str:
     """Return advice for users who are disabled in the cluster, but not in their manifests.
 
-    The advice names one command that keeps the lock-out, and one that ends it.
+    The advice says how to keep the lock-out, and how to end it. An edit by hand is not enough for
+    a tool that skips a manifest which would not change the live object (see `people/files.py`).
     """
     keep, end = (folder_command(c, *usernames, instance=instance) for c in ("disable", "enable"))
-    return f"To keep the lock-out, run {keep}, and apply or push the edit. To end it, run {end}"
+    return (
+        "To keep the lock-out, add disabled: true to the manifest, and apply it. With Argo CD, "
+        f"Flux or Helm, let {keep} make that edit in your folder. To end the lock-out, run {end}"
+    )

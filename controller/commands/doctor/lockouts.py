@@ -1,4 +1,4 @@
-"""Finds the accounts that should be locked out but still have access.
+"""Finds the accounts that should be locked out but still have access, and the coming expiries.
 
 `check_lock_outs` looks at the accounts in lldap, because Ready=True does not prove a lock-out. An
 operator that hangs, or whose clock is wrong, leaves an object Ready although its account should be
@@ -7,7 +7,7 @@ locked out by now.
 
 import datetime
 
-from controller.access.lockout import is_locked_out
+from controller.access.lockout import is_locked_out, reports_lock_out
 from controller.api import LLDAP_USER, webui
 from controller.commands.doctor.conditions import trouble_of
 from controller.commands.doctor.findings import DoctorFindings
@@ -15,12 +15,13 @@ from controller.commands.doctor.inventory import Inventory
 from controller.commands.terminal.text import join_names
 from controller.configuration.settings import Settings
 from controller.harness import Resource
-from controller.kubernetes.resource import instance_of, is_suspended
+from controller.kubernetes.resource import expiry_of, in_dry_run, instance_of, is_suspended
 from controller.login.disabled import disabled_reason
-from controller.ownership.recyclestate import recycle_state
+from controller.ownership.recyclestate import format_time, recycle_state
 from lldap import User
 
 _SUBJECT = "lock-outs"
+_SOON = datetime.timedelta(days=14)
 _RESUME = "remove their annotation paused or dry-run"
 _FIND_CAUSE = (
     "fix the other findings first. If there are none and this one stays for a minute, check the "
@@ -67,6 +68,41 @@ def _object_of(site: Inventory, user: User) -> Resource | None:
     """
     ready = (each for each in site.competitors(LLDAP_USER, user.id) if not trouble_of(each))
     return site.owner(user) or next(ready, None)
+
+
+def check_waiting_lock_outs(
+    users: list[Resource], now: datetime.datetime, findings: DoctorFindings
+) -> None:
+    """Report the disabled or expired LldapUsers whose status does not confirm the lock-out.
+
+    This replaces `check_lock_outs` when lldap cannot be read, as during an outage.
+    """
+    ending = (each for each in users if disabled_reason(each, now) and not in_dry_run(each))
+    if keys := [each.key for each in ending if not reports_lock_out(each)]:
+        findings.attention(
+            _SUBJECT,
+            "these LldapUsers are disabled or expired, but their lock-out is still waiting, so the "
+            f"people may be able to log in: {join_names(keys)}",
+            "fix the other findings. The operator locks these people out once it can reach lldap",
+        )
+
+
+def note_expiries(
+    objects: list[Resource], now: datetime.datetime, findings: DoctorFindings
+) -> None:
+    """Note the LldapUsers and LldapMemberships that expire within two weeks, earliest first."""
+    expiries = [
+        (expiry, f"{each.kind} {each.key}")
+        for each in objects
+        if (expiry := expiry_of(each)) and now < expiry <= now + _SOON
+        if not (each.deleting or each.spec.get("disabled"))
+    ]
+    for expiry, name in sorted(expiries):
+        findings.note(
+            "expiries of the next two weeks",
+            f"{name} expires at {format_time(expiry)}",
+            "if the access should last longer, set a later spec.expiresAt before that time",
+        )
 
 
 def check_unserved_lock_outs(

@@ -61,7 +61,8 @@ def _check_unapplied_lock_outs(site: Inventory, findings: DoctorFindings) -> Non
         by = "an earlier object" if inherited_lock_out(each) else "a command"
         findings.attention(
             "lock-outs",
-            f"{lldap_name_of(each)} was disabled by {by}, and no applied file is known to say so",
+            f"{lldap_name_of(each)} was disabled by {by}, but the manifest of LldapUser {each.key} "
+            "seems to lack disabled: true",
             how_to_settle(
                 name_or_placeholder([*map(lldap_name_of, users)]), instance=site.settings.instance
             ),

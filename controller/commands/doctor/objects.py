@@ -76,16 +76,19 @@ class ObjectChecks:
         users = [each for each in served if each.kind == LLDAP_USER.kind]
         self._former_namespace(served, settings)
         self._secrets(users)
-        if self._directory is not None:
+        now = self._servers.clock.now()
+        if self._directory is None:
+            lockouts.check_waiting_lock_outs(users, now, self._findings)
+        else:
             operator = self._servers.installed_operator
-            now = self._servers.clock.now()
             self._compare(Inventory(self._directory, served, settings, operator, now))
         for each in users:
             if not each.spec.get("disabled") and (found := describe_undeliverable(each.spec)):
                 self._findings.attention(f"{each.kind} {each.key}", found)
         lockouts.check_unserved_lock_outs(
-            [each for _, each in objects], settings, self._servers.clock.now(), self._findings
+            [each for _, each in objects], settings, now, self._findings
         )
+        lockouts.note_expiries(served, now, self._findings)
         conditions.check_conditions(served, settings, self._findings)
         self._deletions_waiting_for_lldap(served, settings)
 

@@ -37,6 +37,11 @@ _ONE_RESTORE = datetime.timedelta(minutes=2)
 # Two operators that overwrite each other's owner attribute back off for up to one resync period.
 # Their conflict therefore counts as over only after this much time without an overwrite.
 _LONGEST_TRUCE = datetime.timedelta(minutes=30)
+# A restore that only loses newer accounts, groups and values looks the same as a person's edits.
+_MAY_BE_RESTORE = (
+    "if lldap's database was restored from an older backup at that time, nobody made these "
+    "changes, and nothing needs doing. This finding ends after seven days"
+)
 _LOCKED_OUT_AGAIN = UndoneType.ENABLED, ""
 _RETURNED = UndoneType.DELETED, "restored"
 _OWNER_CHANGED = UndoneType.EDITED, OWNER_ATTRIBUTE
@@ -114,12 +119,12 @@ def _report_change(
     change, edit = describe_undone(resource, *item.change)
     found = f"{resource.kind} {resource.key}: {change} in lldap; {_describe_undoing(item)}"
     if is_settled or not edit or disabled_reason(resource, site.now):
-        findings.note("undone changes", found)
+        findings.note("undone changes", found, _MAY_BE_RESTORE)
         return
     was_revoked = item.change[0] in {UndoneType.MEMBER_REMOVED, UndoneType.DELETED}
     is_grave = was_revoked or item.change == (UndoneType.EDITED, "email")
     report = findings.attention if is_grave else findings.note
-    report("undone changes", f"{found}; to make the change stay, {edit}")
+    report("undone changes", f"{found}; to make the change stay, {edit}", _MAY_BE_RESTORE)
 
 
 def _report_restore(

@@ -70,7 +70,10 @@ def describe_undone(resource: Resource, what: str, name: str) -> tuple[str, str]
     user, group = (lldap_name_of(resource), name) if is_user else (name, lldap_name_of(resource))
     edit = f"write the new value of {name} into the spec"
     if is_user and name == "email":
-        edit = f"ask {user} for the address, which was not recorded, and write it into spec.email"
+        edit = (
+            f"write the new address into spec.email. Ask {user} for that address, because the "
+            "operator did not record it"
+        )
     elif is_user and not resource.spec.get("profilePolicy"):
         edit += "; profilePolicy: InitialOnly lets people edit their own profile in lldap"
     elif not is_user and name == "displayName":
@@ -136,8 +139,9 @@ class UndoneChanges:
         if what is UndoneType.MEMBER_REMOVED or (what, name) == (UndoneType.EDITED, "email"):
             change, edit = describe_undone(resource, what, name)
             note = (
-                f"{resource.key}: {change} in lldap, and the operator has undone that. To make "
-                f"the change stay, {edit}"
+                f"{resource.key}: {change} in lldap, and the operator has undone that. If an older "
+                "backup of lldap was restored, nothing needs doing. Otherwise, to make the change "
+                f"stay, {edit}"
             )
             self.events.warning(resource, EventReason.CHANGE_UNDONE, note)
         elif what is UndoneType.ENABLED and name:

@@ -3,6 +3,10 @@
 The safeguards include the recycle bin, the deletion delay and the guard against mass deletion.
 """
 
+import datetime
+import json
+import re
+
 import pytest
 
 from controller.access.lockout import count_pending_lock_outs
@@ -10,6 +14,7 @@ from controller.api import PAUSED_ANNOTATION
 from controller.commands.cluster.connections import OperatorDeployment
 from controller.commands.doctor.deployment import check_deployment
 from controller.commands.doctor.findings import DoctorFindings
+from controller.ownership.recyclestate import format_time
 from sandbox.lldap.faults import refuse
 from tests.controller.commands.staff import BOSS, OTHERS, PEOPLE, person, run_doctor, staffed_bed
 from tests.controller.reconcilers.recyclebin.helpers import purge
@@ -28,6 +33,7 @@ from tests.support.oneadmin import (
     command,
     has_own_password,
     held,
+    in_bin,
     restart,
     wait,
 )
@@ -266,9 +272,64 @@ def test_doctor_reports_disabled_user_that_can_still_log_in_while_paused(bed):
 def test_doctor_reports_reverted_email_change_until_spec_email_is_updated(bed):
     Directory(bed).edit("ann", mail="new@example.org")
     wait(bed)
-    assert "for the address, which was not recorded, and write it into spec.email" in doctor(bed)
+    assert "write the new address into spec.email. Ask ann for that address" in doctor(bed)
     planning.apply(bed, [person("ann", email="new@example.org")])
     assert doctor(bed) == ""
+
+
+def test_doctor_names_restore_as_possible_cause_of_account_that_was_created_again(bed):
+    backup = bed.lldap.snapshot()
+    planning.apply(bed, [person("sven", passwordPolicy="Generate")])
+    bed.lldap.restore(backup)
+    wait(bed)
+    assert re.search(
+        "sven: the account was deleted.*\n.*restored.*nothing needs doing", doctor(bed)
+    )
+
+
+def test_doctor_notes_expiries_of_next_two_weeks_without_failing(bed):
+    def after(days):
+        return format_time(bed.clock.now() + datetime.timedelta(days=days))
+
+    soon, later = after(1), after(13)
+    bed.membership("cem", "staff", expiresAt=soon)
+    planning.apply(bed, [person("ann", expiresAt=later), person("ben", expiresAt=after(15))])
+    code, said = run_doctor(bed, "--strict")
+    assert code == 0
+    assert re.findall(r"(\S+) expires at (\S+)", said) == [
+        ("people/cem-staff", soon),
+        ("people/ann", later),
+    ]
+
+
+def test_doctor_says_during_outage_which_lock_outs_are_waiting(bed):
+    planning.apply(bed, [person("ann", disabled=True)])
+    wait(bed)
+    bed.lldap.hooks.append(refuse)
+    planning.apply(bed, [person("ben", disabled=True), person("cem", displayName="Cem")])
+    wait(bed, 700)
+    assert "may be able to log in: people/ben\n" in doctor(bed)
+    bed.lldap.hooks.clear()
+    wait(bed, 100)
+    assert doctor(bed) == ""
+
+
+def test_access_shows_end_of_deletion_delay_but_no_end_for_held_deletion(bed):
+    def rows():
+        return {each["user"]: each for each in json.loads(command(bed, *listing)[1])}
+
+    listing = "access", "--group", "staff", "--output", "json"
+    bed.delete(USER, "ann")
+    wait(bed, 100)
+    bed.delete(GROUP, "staff")
+    wait(bed)
+    ends = {name: format_time(state.lock_out_at) for name, (_, state) in in_bin(bed).items()}
+    assert (rows()["ann"]["until"], rows()["ben"]["until"]) == (ends["ann"], ends["staff"])
+    assert "the user can still log in until the lock-out" in rows()["ann"]["reasons"]
+    bed.delete(USER, "ben")
+    bed.delete(USER, "cem")
+    wait(bed)
+    assert [each["until"] for each in rows().values()] == [None] * 3
 
 
 def test_plan_warns_when_user_is_disabled_in_cluster_but_not_in_manifest(bed):

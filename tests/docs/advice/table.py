@@ -239,7 +239,7 @@ REPAIRS = [
     Row("people/disable write disable", [], output("disable bob"),
         "into its file too", is_out(), then=[apply]),
     Row("appliers/applied how_to_settle folder", [DISABLE], doctor,
-        "no applied file", is_out(), then=[apply]),
+        "seems to lack disabled", is_out(), then=[apply]),
     Row("appliers/applied how_to_settle folder",
         [DISABLE, rebuild(), apply], output("plan accounts"),
         "an earlier object", is_out(), then=[apply]),

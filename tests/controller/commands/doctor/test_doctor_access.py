@@ -35,7 +35,7 @@ def in_seconds(bed, seconds):
 def test_doctor_reports_expired_account_until_operator_locks_account_out(bed):
     """The expiry time passes before the operator's timer fires, as when the node's clock jumps."""
     planning.apply(bed, [person("ann", expiresAt=in_seconds(bed, 300))])
-    assert strict_doctor(bed) == HEALTHY
+    assert strict_doctor(bed)[0] == 0
     bed.clock.advance(301)
     code, said = strict_doctor(bed)
     assert bed.ready(USER, "ann")[1] == "Verified"

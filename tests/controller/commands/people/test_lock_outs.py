@@ -210,9 +210,9 @@ def test_doctor_stops_reporting_unapplied_disable_after_helm_upgrade(cluster, re
 
     upgrade()
     cli_bed.must(f"{DISABLE} bob")
-    assert "no applied file" in cli_bed.run("doctor").said
+    assert "seems to lack disabled" in cli_bed.run("doctor").said
     upgrade()
-    assert "no applied file" not in cli_bed.run("doctor").said
+    assert "seems to lack disabled" not in cli_bed.run("doctor").said
     cli_bed.must(f"{ENABLE} bob", code=1)
     upgrade()
     assert cli_bed.logs_in("bob", cli_bed.must(f"{ENABLE} bob"))
