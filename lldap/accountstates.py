@@ -38,19 +38,19 @@ class AccountStateReader:
         """
         if self.compares_dates:
             try:
-                return self._list(list(map(_with_same_date, users)))
+                return self.matching({"any": list(map(_with_same_date, users))})
             except Unclassified:
                 # Retry without the date filter. If the error has another cause that persists, the
                 # retry raises it.
                 pass
-        found = self._list([_equals("id", user.id) for user in users])
+        found = self.matching({"any": [_equals("id", user.id) for user in users]})
         self.compares_dates = False
         return found
 
-    def _list(self, filters: list[dict[str, Any]]) -> list[ListedUser]:
+    def matching(self, wanted: dict[str, Any] | None) -> list[ListedUser]:
+        """List the users that match the GraphQL filter `wanted`, or all users if it is None."""
         document = documents.USERS_WITHOUT_ATTRIBUTES
-        variables = {"filters": {"any": filters}}
-        data = self._session.graphql(document, variables, Asked("directory"))
+        data = self._session.graphql(document, {"filters": wanted}, Asked("directory"))
         return understood("directory", partial(responses.listed_users, lists=["users"]), data)
 
 

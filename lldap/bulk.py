@@ -1,20 +1,26 @@
-"""Reads many users from lldap, while limiting the load on lldap and the size of each response.
+"""Reads many users from lldap in small requests, one after another.
 
-lldap has no pagination, and returns either all attributes of a user, including photos, or none.
-This module therefore builds its own pages. A page is a list of users that is filtered by ids, and
-one GraphQL request can hold many pages. The size of each account is remembered, so that the next
-read can plan its requests.
+lldap serves all its clients in one thread, so a long request makes every login wait. It has no
+pagination, and returns either all attributes of a user, including photos, or none. A small
+directory is read in one request. Any other directory is read in these steps:
 
-lldap loads the photos of all users in a list even if the query selects only their ids, and other
-requests may have to wait meanwhile. So users are requested by id where that helps, and an
-open-ended list fetches the rest.
+1. Read the known accounts by id, about 100 in each request.
+2. Search for the ids of the other accounts (see `lldap.search`), and read those in the same way.
+3. Read the groups and the schema.
+
+The result is no snapshot. But each account comes whole, with its groups, from a single response,
+and a known account is missing only if lldap did not find its id. If a request fails, the whole
+read fails.
+
+The size of each account is remembered, so that the next read can put fewer accounts with photos
+into a request. lldap loads the photos of all users in a list, even if the query selects only ids.
 
 A race in lldap can drop attributes from a list (see `lldap.lists`). This module reads the entries
 that may be affected again.
 """
 
 import threading
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import replace
 from functools import partial
@@ -26,29 +32,16 @@ from lldap.classify import Asked
 from lldap.errors import AnswerTooLarge, BadAnswer, OutcomeUnknown, Unavailable
 from lldap.lists import Columns, confirms
 from lldap.models import Directory, Group, User, digested, digested_size
+from lldap.names import BUILT_IN_GROUPS, group_key
 from lldap.responses import ListedUser, understood
+from lldap.search import Filter, all_but, search, with_ids
 from lldap.session import Session
 
-PAGED_READ = 500
-"""The number of known user ids from which a full read is split into pages.
+SMALL_DIRECTORY = 120
+"""A directory with at most this many known accounts is read in one request, photos permitting."""
 
-With fewer users, paging costs more than it saves. The threshold applies to users without groups. It
-shrinks in proportion to the page size, which is smaller when users are in many groups.
-"""
-
-NAMED_IDS = 30_000
-"""The maximum number of user ids in the filter that excludes already listed users.
-
-lldap's databases limit the values in one SQL statement. SQLite allows 32,766.
-"""
-
-USERS_TOGETHER = 10_000
-"""The maximum number of users that one request selects by id.
-
-Each page of a request waits at most 30 s for one of lldap's database connections. lldap hands out
-no connections while it assembles a long list, so above this number the list of the remaining users
-gets a request of its own.
-"""
+USERS_TOGETHER = 100
+"""The maximum number of users that one request selects by id."""
 
 BATCH_BYTES = 6 * 2**20
 """The planned total size of long attribute values, such as photos, in one response.
@@ -70,19 +63,17 @@ Cached = Callable[[str], tuple[User | None, frozenset[int]]]
 _USER_BYTES = 2**11
 # An account is large if its long attribute values, such as photos, exceed this many bytes.
 _LARGE_ACCOUNT = 2**19
-# The number of users in a page, if the users are in no groups.
+# A request has one or more pages, which are lists of users that are selected by id. This is the
+# number of users in a page, if the users are in no groups.
 _PAGE = 100
 _SMALLEST_PAGE = 10
 # The groups are listed again at most this often, to get two consecutive lists that agree.
 _GROUP_LISTS = 5
-# About this many users are read first, to estimate the total size of all photos.
-_SAMPLE = 10
-# With at most this many users, a full read is attempted without estimating the photos first.
-_SAMPLED_ABOVE = 50
+# The most accounts that the first read requests at once without knowing the size of their photos.
+_UNSIZED_USERS = 50
 # A pessimistic estimate of how fast lldap loads photos from its database.
 _SLOWEST_BYTES_A_SECOND = 10 * 2**20
 
-_Filter = dict[str, Any] | None
 # The `data` of a GraphQL response, and the users that were read.
 _Listed = tuple[dict[str, Any], list[ListedUser]]
 
@@ -98,6 +89,8 @@ class BulkReader:
         # This maps user ids to the bytes of their long attribute values. It needs no lock, because
         # it is only an estimate for planning requests.
         self._sizes: dict[str, int] = {}
+        # The ids of all accounts at the last full read. The set is replaced, and never changed.
+        self._ids: frozenset[str] = frozenset()
         self._large_read = threading.Lock()
         self._columns = Columns()
         self._states = AccountStateReader(session)
@@ -133,11 +126,14 @@ class BulkReader:
         If `cached` is given, an account with a photo may be taken from that cache, unless a query
         without attributes shows that the account has changed.
         """
-        found = None
-        if not (self._ids_first or self._was_cut_off):
+        known = known | self._ids
+        if self._ids_first and not self._ids:
+            data, users = self._read_first(known)
+        elif self._was_cut_off:
+            data, users = self._read_in_steps(self._list_in_growing_batches(sorted(known)))
+        else:
             with_photos = list(self._refreshed(self.photo_sizes(), cached)) if cached else []
-            found = self._read_as_planned(known, with_photos)
-        data, users = found or self._read_by_ids(known)
+            data, users = self._read_again(known, with_photos)
         # Remove duplicates. MariaDB ignores accents, so the pages for the ids jose and josé can
         # both return the same user.
         users = list({listed[0].id: listed for listed in users}.values())
@@ -146,7 +142,8 @@ class BulkReader:
         self._sizes = sizes
         total = sum(sizes.values())
         self.list_seconds = min(total / _SLOWEST_BYTES_A_SECOND, documents.DIRECTORY_SECONDS)
-        self._ids_first = self._was_cut_off = False
+        self._ids = frozenset(user.id for user, _ in users)
+        self._was_cut_off = False
         self._page = _page_size(users)
         data["groups"] = self._complete_groups(data)
         return understood("directory", lambda raw: responses.directory(raw, users), data)
@@ -203,29 +200,43 @@ class BulkReader:
             groups = again
         raise BadAnswer("directory: the groups changed each time that lldap listed them")
 
-    def _expects_many_photos(self, ids: list[str]) -> bool:
-        step = len(ids) // _SAMPLE
-        sampled = sum(digested_size(user.attributes) for user, _ in self.users(ids[::step]))
-        return step * sampled > _limit(len(ids))
+    def _read_first(self, known: set[str]) -> _Listed:
+        """Read a directory of unknown size, whose accounts may all be unknown and have photos.
 
-    def _read_as_planned(self, known: set[str], read: Sequence[ListedUser] = ()) -> _Listed | None:
-        """Read all users, groups and the schema, in requests that are planned from the known sizes.
-
-        `read` holds the users that the caller has already read. Return None if the request for the
-        remaining users was too large for the size limit or for lldap's database.
+        The search for unknown accounts goes through all groups that are not built in. It is
+        followed by a second search, which finds the accounts that changed their groups meanwhile.
         """
-        skipped = {user.id for user, _ in read[:NAMED_IDS]}
-        sizes = {user: size for user, size in self._sizes.copy().items() if user not in skipped}
-        known = known - skipped
-        large = set(sizes) if sum(sizes.values()) > BATCH_BYTES else set()
-        page = self._page
-        others = known - large if len(known) * _PAGE >= PAGED_READ * page else set()
-        named = [*sorted(large), *sorted(others)][: NAMED_IDS - len(skipped)]
-        apart, along = (named, []) if large or len(named) > USERS_TOGETHER else ([], named)
-        users = [*read, *self.users(apart)]
-        lists = {**_pages(along, page), "rest": _all_but([*sorted(skipped), *named])}
+        groups = understood("directory", responses.listed_groups, self._groups_and_schema())
+        custom = [each.id for each in groups if group_key(each.display_name) not in BUILT_IN_GROUPS]
+        # The search needs the groups of the known accounts, unless it can exclude them all by id.
+        unread = sorted(known) if len(known) <= _UNSIZED_USERS else []
+        users = [] if unread else list(self._list_in_growing_batches(sorted(known)))
+        unread += search(self._states.matching, users, groups=custom, skipped=unread)
+        is_small = len(users) + len(unread) <= _UNSIZED_USERS
+        if is_small and not self._was_cut_off and (found := self._read_together(known, users)):
+            return found
+        return self._read_in_steps([*users, *self._list_in_growing_batches(unread)])
+
+    def _read_again(self, known: set[str], read: list[ListedUser]) -> _Listed:
+        """Read a directory whose accounts are mostly known. The accounts in `read` are skipped."""
+        unread = known - {user.id for user, _ in read}
+        if len(known) > SMALL_DIRECTORY:
+            return self._read_in_steps([*read, *self.users(sorted(unread))])
+        sizes = {user: size for user, size in self._sizes.copy().items() if user in unread}
+        if sum(sizes.values()) > BATCH_BYTES:
+            read = [*read, *self.users(sorted(sizes))]
+            unread -= sizes.keys()
+        found = self._read_together(unread, read)
+        return found or self._read_in_steps([*read, *self._list_in_growing_batches(sorted(unread))])
+
+    def _read_together(self, expected: Collection[str], read: list[ListedUser]) -> _Listed | None:
+        """Read the groups, the schema and all accounts that are not in `read` with one request.
+
+        Return None if the request was too large for the size limit or for lldap's database.
+        """
+        lists = {"rest": all_but(sorted(user.id for user, _ in read))}
         try:
-            data, rest = self._list(lists, len(known.difference(apart)), users_alone=bool(apart))
+            data, rest = self._list(lists, len(expected), users_alone=False)
         except Unavailable as error:
             is_too_much = _is_too_much(error)
             # A broken connection may mean that lldap ran out of memory. In that case too, the next
@@ -234,18 +245,12 @@ class BulkReader:
             if is_too_much:
                 return None
             raise
-        return self._groups_and_schema() if apart else data, users + rest
+        return data, read + rest
 
-    def _read_by_ids(self, known: set[str]) -> _Listed:
-        named = [*dict.fromkeys([*self._sizes.copy(), *sorted(known)])][:NAMED_IDS]
-        filters = {"filters": _all_but(named)}
-        listed = self._session.graphql(documents.ALL_IDS, filters, Asked("directory"))
-        ids = named + understood("directory", responses.ids, listed.get("users"))
-        is_small = len(ids) <= _SAMPLED_ABOVE and not self._was_cut_off
-        if is_small and (found := self._read_as_planned(known)):
-            return found
-        in_small_steps = self._was_cut_off or self._expects_many_photos(ids)
-        users = list(self._list_in_growing_batches(ids) if in_small_steps else self.users(ids))
+    def _read_in_steps(self, known: Iterable[ListedUser]) -> _Listed:
+        """Complete the `known` accounts with all other accounts, the groups and the schema."""
+        users = list(known)
+        users += self._list_in_growing_batches(search(self._states.matching, users))
         return self._groups_and_schema(), users
 
     def _groups_and_schema(self) -> dict[str, Any]:
@@ -288,7 +293,7 @@ class BulkReader:
             done += count
             size = sum(self._sizes.get(user_id, 0) for user_id in batch)
             fitting = count * BATCH_BYTES // max(size, 1)
-            count = max(1, min(fitting, 2 * count, _PAGE))
+            count = max(1, min(fitting, 2 * count, USERS_TOGETHER))
 
     def _list_if_small(self, ids: Sequence[str]) -> list[ListedUser] | None:
         """Read the users with these ids, or return None if they do not fit into one request.
@@ -310,7 +315,7 @@ class BulkReader:
         )
 
     def _list(
-        self, lists: dict[str, _Filter], expected: int | None, *, users_alone: bool
+        self, lists: Mapping[str, Filter | None], expected: int | None, *, users_alone: bool
     ) -> _Listed:
         """Request one list of users for each filter in `lists`, and remember the accounts' sizes.
 
@@ -368,10 +373,6 @@ def _is_too_much(error: Unavailable) -> bool:
     return gave_up or isinstance(error, AnswerTooLarge)
 
 
-def _all_but(ids: Sequence[str]) -> _Filter:
-    return {"not": {"any": [*_pages(ids, _PAGE).values()]}} if ids else None
-
-
 def _page_size(users: Sequence[ListedUser]) -> int:
     """Return the number of users for each page, which is lower if users are in many groups.
 
@@ -381,15 +382,13 @@ def _page_size(users: Sequence[ListedUser]) -> int:
     return max(_SMALLEST_PAGE, round(_PAGE * len(users) / rows)) if rows else _PAGE
 
 
-def _pages(ids: Sequence[str], size: int) -> dict[str, _Filter]:
+def _pages(ids: Sequence[str], size: int) -> dict[str, Filter]:
     """Split `ids` into pages of `size` users, and return a GraphQL filter for each page.
 
     Several short lists are faster than a long one, because lldap's time for a list grows with the
     square of the number of attribute values in it.
     """
     return {
-        f"page{begin // size}": {
-            "any": [{"eq": {"field": "id", "value": user}} for user in ids[begin : begin + size]]
-        }
+        f"page{begin // size}": {"any": with_ids(ids[begin : begin + size])}
         for begin in range(0, len(ids), size)
     }

@@ -172,7 +172,6 @@ def _ok(success: Selector) -> None:
 API_VERSION = _document(schema.Query, "api_version", lambda _: None)
 USER = _document(schema.Query, "user", _user_with_groups)
 USER_IDS = _document(schema.Query, "users", _id)
-ALL_IDS = replace(USER_IDS, min_seconds=DIRECTORY_SECONDS)
 USERS_WITHOUT_ATTRIBUTES = replace(
     _document(schema.Query, "users", _user_without_attributes), min_seconds=DIRECTORY_SECONDS
 )

@@ -22,13 +22,6 @@ from lldap.names import LLDAP_ADMIN, attribute_key, email_key, group_key, user_k
 from lldap.operations import Client
 from lldap.snapshot import Index, Snapshot
 
-SLOW_READ_SECONDS = 2.0
-"""After a full read of lldap has taken longer than this, later refreshes may read in pages.
-
-A paged read takes about this long for a few thousand users. The time for an unpaged read grows much
-faster with the number of users.
-"""
-
 _Named = User | Group | AttributeSchema
 
 
@@ -109,7 +102,6 @@ class Mirror:
         self._changes: list[_Change] | None = None
         self._generation = 0
         self._shown_since: float | None = None
-        self._slow = False
         # The differences that reads of single entries have found. The next full read reports them.
         self._differences = Differences()
 
@@ -142,8 +134,7 @@ class Mirror:
         Changes that callers make to the mirror during the read are kept.
 
         `expected` holds the ids of users that probably exist but may not be in the mirror yet.
-        Known ids let `reader` read in pages. They are passed to it for the first refresh, for every
-        poll, and after any read has taken longer than SLOW_READ_SECONDS.
+        `reader` gets them with the mirror's ids, so that it can ask lldap for these users by id.
 
         Raises NotAdmin if the read does not show the operator's account in lldap_admin, because
         lldap hides data from other accounts. Errors of `reader` propagate. After an error, the
@@ -169,8 +160,7 @@ class Mirror:
             began = self._clock.monotonic()
             with self._lock:
                 self._changes = []
-                ids_help = is_poll or self._slow or not self._generation
-                known = [*self._snapshot.users, *expected] if ids_help else []
+                known = [*self._snapshot.users, *expected]
             try:
                 if photos or self._shown_since is None:
                     directory = reader.read_directory(known)
@@ -183,7 +173,6 @@ class Mirror:
             finally:
                 with self._lock:
                     self._changes = None
-                    self._slow |= self._clock.monotonic() - began > SLOW_READ_SECONDS
         found = read.differences
         for changed in (found.users, found.groups, found.attributes):
             for before, after in changed.values():

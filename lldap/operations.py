@@ -67,9 +67,9 @@ class Client:
     def __init__(self, session: Session, *, ids_first: bool = False) -> None:
         """Create a client that sends its requests through `session`.
 
-        If `ids_first` is true, the first `read_directory` lists the user ids before it reads any
-        attributes. That takes a few more requests, but lets the client split the read of a large
-        directory with many photos, so that lldap does not have to build one response with them all.
+        If `ids_first` is true, the first `read_directory` lists the user ids, group by group,
+        before it reads any attributes. That takes more requests, but a large directory or many
+        photos then do not block lldap's other clients.
         """
         self._session = session
         self._bulk = BulkReader(session, ids_first=ids_first)
@@ -80,12 +80,14 @@ class Client:
     def read_directory(self, known: Iterable[str] = ()) -> Directory:
         """Read all users and groups, with digests for long attribute values, and the schema.
 
-        One request is usually enough for a small directory. More are sent, for example, if there
-        are many photos or very many users, for the first read with `ids_first`, or if lldap may
-        have dropped attributes from a list (see `lldap.lists`).
+        One request is usually enough for a small directory. More are sent, one after another, if
+        there are many photos or many known users, for the first read with `ids_first`, or if lldap
+        may have dropped attributes from a list (see `lldap.lists`).
 
-        `known` holds the ids of users that probably exist. They allow reading in pages, which is
-        much faster for a large directory.
+        `known` holds the ids of users that probably exist. The client adds the ids of its previous
+        read. A known user is missing from the result only if lldap did not have that user at some
+        time during the read. Another user can also be missed by changing groups during the read of
+        a large directory, and is then found by a later read.
         """
         return self._bulk.directory({user_key(user) for user in known})
 
@@ -116,7 +118,7 @@ class Client:
     ) -> dict[str, AccountState]:
         """Read the `AccountState` of each user that exists, keyed by the id as lldap stores it.
 
-        Without `cached`, this takes about one request for every 10,000 users or 6 MiB of photos.
+        Without `cached`, this takes about one request for every 100 users or 6 MiB of photos.
 
         With `cached`, accounts whose photo an earlier bulk read has seen are checked in batches of
         up to 100. The photo of such an account is not downloaded if the account matches `cached`,

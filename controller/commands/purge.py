@@ -53,7 +53,7 @@ def main(arguments: argparse.Namespace, servers: Servers) -> int:
     if (cluster := servers.cluster).value is None:
         complain(f"nothing was deleted: {cluster.mistake or cluster.check()}")
         return FAILED
-    client = Client(servers.session)
+    client = servers.client
     purge = Purge(
         servers.settings,
         servers.rest,

@@ -81,6 +81,8 @@ def _selected(wanted: Arguments, users: Table) -> set[Key]:
             return {key for key, each in dates.items() if each.replace("T", " ") == f"{date}+00:00"}
         case {"not": dict(negated)}:
             return users.rows.keys() - _selected(negated, users)
+        case {"memberOfId": int(group_id)}:
+            return {key for key, row in users.rows.items() if group_id in row.links}
         case {"eq": {"field": "id", "value": str(user_id)}}:
             return {lower_ascii(user_id)}
         case {"eq": {"field": "email", "value": str(email)}}:

@@ -25,9 +25,9 @@ class RecordingTransport(InProcessTransport):
                 store.add_member(name, 3)
         self.upload(with_photo)
         own = Credentials("admin", ADMIN_PASSWORD)
-        session = Session(self, lambda: own, clock=self.lldap.clock, call_seconds=8.0)
-        session.login()
-        self.client = Client(session, **options)
+        self.session = Session(self, lambda: own, clock=self.lldap.clock, call_seconds=8.0)
+        self.session.login()
+        self.client = Client(self.session, **options)
         self.requests()
 
     def send(self, *arguments, **options):

@@ -27,7 +27,8 @@ def test_read_directory_returns_all_users_with_photos_using_small_responses(know
             name: (Digest.of(photo(name)),) for name in bed.ids[with_photo]
         }
         assert max(bed.sizes) < 9 * PHOTO
-    assert bed.requests() == (23, 0), "the second read knows the sizes"
+    accepted, discarded = bed.requests()
+    assert (accepted <= 27, discarded) == (True, 0), "the second read knows the sizes"
 
 
 def test_read_directory_stops_batching_after_photos_are_removed():
@@ -43,11 +44,11 @@ def test_read_directory_stops_batching_after_photos_are_removed():
     assert bed.requests() == (2, 0), "the list, and the check of users without attributes"
 
 
-def test_account_states_uses_one_request_without_photos_and_small_responses_with_photos():
+def test_account_states_reads_100_users_per_request_and_uses_small_responses_with_photos():
     bed = RecordingTransport(1000)
     assert bed.client.account_states([]) == {}
     states = bed.client.account_states([*bed.ids, "zed"])
-    assert (list(states), bed.requests()) == (bed.ids, (1, 0))
+    assert (list(states), bed.requests()) == (bed.ids, (11, 0))
     bed.upload(slice(300, 400))
     assert bed.client.account_states(bed.ids) == states
     assert max(bed.sizes) < 9 * PHOTO

@@ -59,7 +59,7 @@ def with_rooms(users, **options):
 def test_read_directory_loses_no_attribute_when_users_are_created_concurrently(
     users, known, ids_first, monkeypatch
 ):
-    monkeypatch.setattr(bulk, "PAGED_READ", 5)
+    monkeypatch.setattr(bulk, "SMALL_DIRECTORY", 5)
     bed, new = with_rooms(users, ids_first=ids_first), [f"u00002-{n}" for n in range(9)]
     bed.lldap.hooks.append(creating_users(bed.lldap, new))
     ids = {"nobody": [], "those that exist": bed.ids, "the new ones too": bed.ids + new}[known]

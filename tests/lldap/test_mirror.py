@@ -12,7 +12,6 @@ from lldap import (
     Target,
     Unavailable,
 )
-from lldap.mirror import SLOW_READ_SECONDS
 from lldap.models import Digest
 from tests.lldap.mirror_bed import ADMINS, MAIL, PHONE, Source, alone, group, mark, mirror_of, user
 from tests.support.clock import FakeClock
@@ -64,22 +63,12 @@ def test_refresh_sets_age_generation_and_server_uuid():
     assert (mirror.generation, mirror.age, mirror.server_uuid) == (1, 5.0, "server-uuid")
 
 
-def test_refresh_passes_known_user_ids_to_read_directory_after_slow_read():
-    clock = FakeClock()
+def test_refresh_passes_cached_and_expected_user_ids_to_read_directory():
     source = Source(user("bob"))
-    mirror = mirror_of(source, clock)
-
-    def time_out():
-        clock.advance(SLOW_READ_SECONDS + 0.1)
-        raise Unavailable("no whole answer")
-
-    source.during = time_out
-    with pytest.raises(Unavailable):
-        mirror.refresh(source, expected=["al"])
-    source.during = lambda: None
+    mirror = mirror_of(source)
     mirror.refresh(source, expected=["al"])
     mirror.refresh(source)
-    assert source.known == [[], [], ["bob", "al"], ["bob"]]
+    assert source.known == [[], ["bob", "al"], ["bob"]]
 
 
 def test_long_attribute_values_are_cached_as_digests():

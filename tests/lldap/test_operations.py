@@ -14,9 +14,10 @@ from lldap import (
     Session,
     Target,
 )
-from lldap.bulk import NAMED_IDS, PAGED_READ
-from lldap.documents import Document
+from lldap.bulk import SMALL_DIRECTORY
+from lldap.documents import USERS_WITHOUT_ATTRIBUTES
 from lldap.models import Digest
+from lldap.search import NAMED_IDS, all_but
 from sandbox.lldap.server import Lldap
 from sandbox.lldap.transport import InProcessTransport
 from tests.lldap.answer_bodies import (
@@ -93,7 +94,7 @@ def embedded():
     client = embedded_client()
     client.add_attribute(Target.USER, AttributeSchema("mark", AttributeType.STRING))
     group = client.create_group_with_details("devs")
-    for number in range(PAGED_READ + 20):
+    for number in range(SMALL_DIRECTORY + 20):
         user = f"user-{number}"
         client.create_user(user, f"{user}@b.c", attributes={"mark": [str(number)]})
         if number % 3 == 0:
@@ -107,17 +108,13 @@ def content(directory):
     return users, {group.id: group for group in directory.groups}, directory.schema
 
 
-@pytest.mark.slow
-def test_paged_read_returns_same_directory_as_unpaged_read(monkeypatch):
+def test_paged_read_returns_same_directory_as_unpaged_read():
     client = embedded()
     whole = client.read_directory()
     ids = [user.id for user in whole.users]
-    gone = [f"gone-{number}" for number in range(PAGED_READ)]
+    gone = [f"gone-{number}" for number in range(SMALL_DIRECTORY)]
     for known in (ids, [*ids[:100], *gone], [name.upper() for name in ids]):
         assert content(client.read_directory(known)) == content(whole)
-    monkeypatch.setattr("lldap.bulk.NAMED_IDS", 300)
-    monkeypatch.setattr("lldap.bulk.USERS_TOGETHER", 200)
-    assert content(client.read_directory(ids)) == content(whole), "too many to be named"
 
 
 def test_users_in_many_groups_are_read_in_smaller_pages(monkeypatch):
@@ -135,39 +132,16 @@ def test_users_in_many_groups_are_read_in_smaller_pages(monkeypatch):
 
     monkeypatch.setattr(Session, "graphql", note)
     assert content(client.read_directory(ids)) == content(whole)
-    assert asked[:6] == [25, 25, 25, 25, 25, 5]
+    assert asked[:6] == [25, 25, 25, 25, 25, 6]
 
 
-def requests_for(known):
-    """Return the (query, variables) pairs sent to read an empty lldap with these known user ids."""
-    lists = {f"page{number}": [] for number in range(len(known) // 100)}
-    schema = {key: {"attributes": []} for key in ("userSchema", "groupSchema")}
-    answer = {"groups": [], "schema": schema, "rest": [], **lists}
-    client, transport = client_of(answer)
-    assert client.read_directory(known).users == []
-    return [(call.json["query"], call.json["variables"]) for call in transport.calls]
-
-
-def test_read_directory_requests_known_ids_in_pages_and_other_users_in_one_list():
-    known = [f"user-{number:05}" for number in range(PAGED_READ)]
-    ((query, variables),) = requests_for(known)
-    pages = [variables[f"page{number}"] for number in range(len(variables) - 1)]
-    assert [each["eq"]["value"] for page in pages for each in page["any"]] == known
-    # Pages must stay small, because SQLite limits the depth of an expression to 1,000.
-    assert max(len(page["any"]) for page in pages) <= 100
-    assert variables["rest"] == {"not": {"any": pages}}
-    assert query.count("users(") == len(pages) + 1
-
-
-def test_read_directory_splits_very_many_known_ids_into_several_requests():
-    """The list of remaining users gets its own request, because a long list blocks lldap."""
-    requests = requests_for([f"user-{number:05}" for number in range(NAMED_IDS)])
-    assert [len(variables) for _, variables in requests] == [100, 100, 100, 1, 0]
-    assert list(requests[-2][1]) == ["rest"]
-    assert ["userSchema" in query for query, _ in requests] == [False] * 4 + [True]
-    for query, variables in requests:
-        body = Document("directory", query).body(variables)
-        assert len(gzip.compress(body, compresslevel=1)) < 2**19, "proxies take a mebibyte"
+def test_filter_that_excludes_the_most_ids_fits_the_limits_of_sqlite_and_proxies():
+    wanted = all_but([f"user-{number:05}" for number in range(NAMED_IDS + 1)])
+    chunks = [each["any"] for each in wanted["not"]["any"]]
+    assert sum(map(len, chunks)) == NAMED_IDS
+    assert len(chunks) + max(map(len, chunks)) < 1_000, "SQLite limits an expression's depth"
+    body = USERS_WITHOUT_ATTRIBUTES.body({"filters": wanted})
+    assert len(gzip.compress(body, compresslevel=1)) < 2**19, "proxies take a mebibyte"
 
 
 # Lookups of single users and groups

@@ -7,6 +7,7 @@ import pytest
 from controller.api import DRY_RUN_ANNOTATION, PAUSED_ANNOTATION
 from controller.watching.differences import FREE_REPEATS
 from controller.watching.polling import poll_interval
+from lldap import bulk
 from sandbox.lldap.faults import refuse
 from tests.controller.watching.bed import POLL, PollingBed
 from tests.support import beds
@@ -17,6 +18,28 @@ from tests.support.bed import CHECK, Bed
 @pytest.fixture
 def bed():
     return PollingBed()
+
+
+def test_lock_out_runs_between_two_requests_of_a_poll_and_survives_that_poll(bed, monkeypatch):
+    monkeypatch.setattr(bulk, "SMALL_DIRECTORY", 1)
+    monkeypatch.setattr(bulk, "USERS_TOGETHER", 1)
+    members = []
+
+    def disable_alice_after_she_was_read(call, forward):
+        if b'"value":"bob"' in call.data and not members:
+            members.append(bed.directory.members("staff"))
+            bed.user("alice", groups=["staff"], disabled=True)
+            with monkeypatch.context() as patched:
+                patched.setattr(bed, "_step_gate", lambda: None)  # The gate is busy with the poll.
+                bed.settle()
+            members.append(bed.directory.members("staff"))
+        return forward(call)
+
+    bed.lldap.hooks.append(disable_alice_after_she_was_read)
+    bed.clock.advance(POLL)
+    bed.operator.gate.step()
+    assert members == [{"alice"}, set()]
+    assert bed.operator.mirror.groups_of("alice") == set()
 
 
 def test_poll_propagates_member_change_in_lldap_to_group_with_include_groups(bed):

@@ -41,7 +41,8 @@ def test_existing_membership_causes_no_writes_or_group_lookups_after_restart():
     bed.run(5)
     assert "addUserToGroup" not in bed.mutations()
     key_check = "/auth/opaque/login/start"
-    assert set(bed.operations()) <= {"/auth/simple/login", "user", "users", key_check}
+    assert set(bed.operations()) <= {"/auth/simple/login", "user", "users", "groups", key_check}
+    assert bed.operations().count("groups") == 1, "only the first read of lldap lists them"
     assert bed.api_writes() == []
 
 

@@ -1,0 +1,150 @@
+"""Finds the ids of the accounts that a bulk read does not know yet, in small requests.
+
+lldap can filter accounts only by exact values and by groups. A single request for all other
+accounts would block lldap for seconds in a large directory. Its time grows with the square of the
+accounts that it returns, and with the square of the ids that it excludes. So the search asks for
+the other members of one group after another, and then for the accounts in none of those groups.
+
+The search misses an account that moves, between two requests, to a group that has already been
+searched. Its result therefore never shows that an account is gone. Only a request by id does.
+"""
+
+import math
+from collections import Counter
+from collections.abc import Callable, Collection, Iterable, Sequence
+from typing import Any
+
+from lldap.responses import ListedUser
+
+EXCLUDED_IDS = 1_000
+"""The number of ids that one request should exclude. A search is split until it gets this low."""
+
+NAMED_IDS = 30_000
+"""The maximum number of ids that a request excludes if the search cannot be split any further.
+
+lldap's databases limit the values in one SQL statement. SQLite allows 32,766.
+"""
+
+# Excluding a group costs lldap about as much time as excluding this many ids.
+_IDS_PER_GROUP = 50
+# If there are more groups than this, several groups are searched in one request.
+_GROUP_REQUESTS = 32
+# The most alternatives in one `any`, because SQLite limits the depth of an expression to 1,000.
+_ALTERNATIVES = 100
+
+Filter = dict[str, Any]
+"""A value of lldap's GraphQL type `RequestFilter`."""
+
+
+def search(
+    list_users: Callable[[Filter | None], Iterable[ListedUser]],
+    read: Iterable[ListedUser],
+    *,
+    groups: Collection[int] = (),
+    skipped: Collection[str] = (),
+) -> list[str]:
+    """Return the ids of the accounts that are neither in `read` nor in `skipped`.
+
+    `list_users` sends one request. `groups` holds the groups that may have many unknown members.
+    Each of them is searched before the remaining accounts are listed. `skipped` must be short,
+    because every request names all of its ids.
+    """
+    state = _Search(groups)
+    state.add(read)
+    found = []
+    while True:
+        part = state.next_groups()
+        found += state.add(list_users(state.filter(part, skipped)))
+        if not part:
+            return found
+        state.finish(part)
+
+
+class _Search:
+    """Chooses the groups for each request of a search, and the accounts that it excludes."""
+
+    def __init__(self, groups: Collection[int]) -> None:
+        self._waiting = set(groups)
+        self._groups_together = math.ceil(len(groups) / _GROUP_REQUESTS)
+        self._seen: set[str] = set()
+        self._members_seen = Counter[int]()
+        # A request excludes a seen account by one of these searched groups, or else by its id.
+        self._excluded_groups: list[int] = []
+        self._excluded_ids: dict[str, tuple[int, ...]] = {}
+
+    def add(self, listed: Iterable[ListedUser]) -> list[str]:
+        """Exclude these accounts from later requests, and return the ids that are new."""
+        new = {user.id: groups for user, groups in listed if user.id not in self._seen}
+        self._seen.update(new)
+        self._excluded_ids |= new
+        self._members_seen.update(group for groups in new.values() for group in groups)
+        return list(new)
+
+    def next_groups(self) -> set[int]:
+        """Return the groups to search next, or no group if the remaining accounts come next."""
+        if self._waiting:
+            # Search the groups that seem smallest first, so that a group with nearly all accounts
+            # comes when few of them are left. Such a group is usually among the oldest.
+            order = sorted(self._waiting, key=lambda group: (self._members_seen[group], -group))
+            return set(order[: self._groups_together])
+        if len(self._excluded_ids) <= EXCLUDED_IDS:
+            return set()
+        # Take the largest group that is within the limit, or else the smallest group.
+        order = sorted((size, group) for group, size in self._large_groups().items())
+        fitting = [each for each in order if each[0] <= EXCLUDED_IDS]
+        return {group for _, group in fitting[-1:] or order[:1]}
+
+    def filter(self, part: set[int], skipped: Collection[str]) -> Filter | None:
+        """Return the filter for the unseen members of `part`, or for all unseen accounts."""
+        ids = [
+            user
+            for user, groups in self._excluded_ids.items()
+            if not part or not part.isdisjoint(groups)
+        ]
+        # The order matters, because the database compares an account with the ids only if the
+        # conditions before them hold.
+        conditions = [
+            _any(_member_of(sorted(part))),
+            _none(_member_of(self._excluded_groups)),
+            all_but([*sorted(skipped), *ids]),
+        ]
+        given = [each for each in conditions if each]
+        return {"all": given} if len(given) > 1 else next(iter(given), None)
+
+    def finish(self, part: set[int]) -> None:
+        """Note that `part` was searched, and exclude its large groups in place of their ids."""
+        self._waiting -= part
+        large = part & self._large_groups().keys()
+        self._excluded_groups += sorted(large)
+        self._excluded_ids = {
+            user: groups for user, groups in self._excluded_ids.items() if large.isdisjoint(groups)
+        }
+
+    def _large_groups(self) -> dict[int, int]:
+        """Return the groups that would replace enough excluded ids, with the number of those."""
+        sizes = Counter(group for groups in self._excluded_ids.values() for group in groups)
+        return {group: size for group, size in sizes.items() if size >= _IDS_PER_GROUP}
+
+
+def with_ids(ids: Iterable[str]) -> list[Filter]:
+    """Return one filter for each of these user ids."""
+    return [{"eq": {"field": "id", "value": user}} for user in ids]
+
+
+def all_but(ids: Sequence[str]) -> Filter | None:
+    """Return the filter that excludes the first NAMED_IDS of these users, or None for no users."""
+    return _none(with_ids(ids[:NAMED_IDS]))
+
+
+def _member_of(groups: Iterable[int]) -> list[Filter]:
+    return [{"memberOfId": group} for group in groups]
+
+
+def _none(filters: list[Filter]) -> Filter | None:
+    return {"not": _any(filters)} if filters else None
+
+
+def _any(filters: list[Filter]) -> Filter | None:
+    starts = range(0, len(filters), _ALTERNATIVES)
+    chunks = [{"any": filters[start : start + _ALTERNATIVES]} for start in starts]
+    return {"any": chunks} if chunks else None

@@ -1,0 +1,210 @@
+"""Tests that a read in several requests is complete, and that each of its requests is small."""
+
+import itertools
+import random
+from functools import partial
+
+import orjson
+import pytest
+
+from lldap import Client, LldapError, Mirror, bulk, search
+from sandbox.lldap.faults import garble, lose_answer
+from tests.lldap.photos import RecordingTransport
+
+RED, BLUE = 4, 5
+GROUPS_OF = {"al": set(), "bo": {RED}, "cy": {BLUE}, "di": {RED, BLUE}}
+SITUATIONS = ["first read", "first read of known accounts", "later read"]
+
+
+def lldap_with(groups_of):
+    bed = RecordingTransport(0)
+    with bed.lldap.database() as store:
+        while store.state.last_group_id < max(set().union(*groups_of.values()), default=0):
+            store.create_group(f"g{store.state.last_group_id + 1}")
+        for name, groups in groups_of.items():
+            create(name, groups, store)
+    return bed
+
+
+def create(name, groups, store):
+    store.create_user(name, f"{name}@example.org", attributes={"first_name": [name]})
+    move(name, groups, store)
+
+
+def move(name, groups, store):
+    now = set(store.state.users.rows[name].links)
+    for group in groups - now:
+        store.add_member(name, group)
+    for group in now - groups:
+        store.remove_member(name, group)
+
+
+def stored(bed):
+    """Return the first name and the groups of each account in lldap's database."""
+    with bed.lldap.database() as store:
+        return {
+            name: (row.attributes.get("first_name", [""])[0], set(row.links))
+            for name, row in store.state.users.rows.items()
+        }
+
+
+def shown(directory):
+    return {
+        user.id: (user.first_name, {g.id for g in directory.groups if user.id in g.members})
+        for user in directory.users
+    }
+
+
+@pytest.fixture
+def tiny_requests(monkeypatch):
+    """Make five accounts take all the steps that thousands of accounts take."""
+    for name, value in (("SMALL_DIRECTORY", 1), ("USERS_TOGETHER", 2), ("_UNSIZED_USERS", 1)):
+        monkeypatch.setattr(bulk, name, value)
+    monkeypatch.setattr(search, "EXCLUDED_IDS", 1)
+    monkeypatch.setattr(search, "_IDS_PER_GROUP", 1)
+
+
+def reader(bed, situation):
+    """Return a function that reads lldap in this situation, with a client of its own."""
+    client = Client(bed.session, ids_first=True)
+    if situation == "later read":
+        client.read_directory()
+    return partial(client.read_directory, GROUPS_OF if "known" in situation else ())
+
+
+def count_requests(bed, read):
+    bed.requests()
+    read()
+    return sum(bed.requests())
+
+
+def at_request(number, fault):
+    numbers = itertools.count()
+    return lambda call, forward: fault(call, forward) if next(numbers) == number else forward(call)
+
+
+def changing(bed, change):
+    def hook(call, forward):
+        with bed.lldap.database() as store:
+            change(store)
+        return forward(call)
+
+    return hook
+
+
+def join_new_group(store):
+    store.create_group("new")
+    store.add_member("al", store.state.last_group_id)
+
+
+CHANGES = [
+    *(
+        partial(move, name, groups)
+        for name, groups in itertools.product(GROUPS_OF, GROUPS_OF.values())
+        if groups != GROUPS_OF[name]
+    ),
+    partial(create, "bea", {RED}),
+    lambda store: store.delete_user("bo"),
+    lambda store: store.delete_group(BLUE),
+    join_new_group,
+]
+
+
+@pytest.mark.usefixtures("tiny_requests")
+@pytest.mark.parametrize("situation", SITUATIONS)
+def test_each_account_is_read_whole_despite_any_change_between_any_two_requests(situation):
+    """Each account must look as it did before the change, or as it does after the change."""
+    bed = lldap_with(GROUPS_OF)
+    before = stored(bed)
+    with bed.lldap.database() as store:
+        unchanged = store.snapshot()
+    requests = count_requests(bed, reader(bed, situation))
+    assert requests >= 7
+    for change, number in itertools.product(CHANGES, range(1, requests)):
+        read = reader(bed, situation)
+        bed.lldap.hooks.append(at_request(number, changing(bed, change)))
+        found = shown(read())
+        after = stored(bed)
+        assert after != before
+        for name in before.keys() | after.keys() | found.keys():
+            assert found.get(name) in (before.get(name), after.get(name)), (change, number, name)
+        bed.lldap.hooks.clear()
+        with bed.lldap.database() as store:
+            store.restore(unchanged)
+
+
+@pytest.mark.usefixtures("tiny_requests")
+@pytest.mark.parametrize("situation", SITUATIONS[1:])
+def test_known_accounts_are_found_even_if_all_change_groups_before_every_request(situation):
+    bed = lldap_with(GROUPS_OF)
+    read = reader(bed, situation)
+    seeded = random.Random(0)
+
+    def shuffle(store):
+        for name in GROUPS_OF:
+            move(name, seeded.choice(list(GROUPS_OF.values())), store)
+
+    bed.lldap.hooks.append(changing(bed, shuffle))
+    for _ in range(10):
+        assert sorted(user.first_name for user in read().users) == ["", *GROUPS_OF]
+
+
+@pytest.mark.usefixtures("tiny_requests")
+@pytest.mark.parametrize("is_first", [True, False])
+@pytest.mark.parametrize("fault", [lose_answer, garble(lambda _: b'{"data":{}}')])
+def test_failure_of_any_request_leaves_mirror_unchanged_and_next_read_complete(is_first, fault):
+    bed = lldap_with(GROUPS_OF)
+    whole = bed.client.read_directory()
+    for number in range(count_requests(bed, reader(bed, SITUATIONS[0 if is_first else -1]))):
+        client = Client(bed.session, ids_first=True)
+        mirror = Mirror("admin", lambda _: None, clock=bed.lldap.clock)
+        if not is_first:
+            mirror.refresh(client)
+        before = mirror.users()
+        bed.lldap.hooks[:] = [at_request(number, fault)]
+        with pytest.raises(LldapError):
+            mirror.refresh(client)
+        assert mirror.users() == before
+        assert not mirror.refresh(client).differences.users
+        assert {user.id: user for user in mirror.users()} == {user.id: user for user in whole.users}
+
+
+def test_large_directory_is_read_in_small_requests_even_if_one_group_has_everybody(monkeypatch):
+    monkeypatch.setattr(search, "EXCLUDED_IDS", 150)
+    everybody, teams = 4, range(5, 11)
+    bed = lldap_with({f"u{n}": {everybody, teams[n % 6]} for n in range(600)})
+    client = Client(bed.session, ids_first=True)
+    returned = []
+    named = []
+
+    def measure(call, forward):
+        response = forward(call)
+        lists = orjson.loads(response.body)["data"]
+        returned.append(sum(len(lists[name]) for name in lists.keys() - {"groups", "schema"}))
+        named.append(call.data.count(b'"field":"id"'))
+        return response
+
+    bed.lldap.hooks.append(measure)
+    for _ in range(2):
+        assert shown(client.read_directory()) == stored(bed)
+    assert max(returned) == 100
+    assert max(named) <= 150
+
+
+def test_search_takes_few_requests_for_hundreds_of_groups():
+    bed = lldap_with({f"u{n}": {4 + 10 * n} for n in range(40)})
+    read = reader(bed, "first read")
+    assert count_requests(bed, read) <= 35
+    assert shown(read()) == stored(bed)
+
+
+def test_directory_of_100_accounts_with_groups_is_polled_with_one_request():
+    bed = lldap_with({f"u{n}": {4, 5, 6 + n % 9} for n in range(100)})
+    assert count_requests(bed, reader(bed, "later read")) == 1
+
+
+def test_accounts_beyond_the_limit_of_excluded_ids_are_read_once(monkeypatch):
+    monkeypatch.setattr(search, "NAMED_IDS", 50)
+    bed = lldap_with({f"u{n}": set() for n in range(130)})
+    directory = reader(bed, "later read")()
+    assert (len(directory.users), shown(directory)) == (131, stored(bed))
