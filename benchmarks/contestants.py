@@ -29,6 +29,10 @@ POLL_SECONDS = 0.1
 LEAST_CPU = 0.2
 CALLS = "lldap_operator_lldap_calls_total"
 MIB = 2**20
+# These signals make `operator_main` read lldap at once.
+POLL = signal.SIGUSR1
+RESYNC = signal.SIGUSR2
+READ_SECONDS = 900.0
 BYTE_CODE = {"PYTHONDONTWRITEBYTECODE": ""}
 """Allows cached bytecode. Compiling at each start would add 6 MiB and a second."""
 
@@ -113,6 +117,21 @@ class Process:
             return 0.0
         found = [line.split()[1] for line in lines if line.startswith(f"{field}:")]
         return int(found[0]) * 1024 / MIB if found else 0.0
+
+    def reads(self) -> list[float]:
+        """Return the seconds of each full read of lldap that the operator has finished."""
+        return list(map(float, re.findall(rb"read of lldap: (\S+) s", self.log.read_bytes())))
+
+    def read_lldap(self, kind: signal.Signals) -> float:
+        """Make the operator POLL or RESYNC, and return the seconds of its next read of lldap."""
+        before = len(self.reads())
+        deadline = time.monotonic() + READ_SECONDS
+        self._process.send_signal(kind)
+        while not (new := self.reads()[before:]):
+            if self.ended or time.monotonic() > deadline:
+                raise TimeoutError(f"lldap was not read: see {self.log}")
+            time.sleep(POLL_SECONDS)
+        return new[0]
 
     def wait_until_idle(self, seconds: float, least: float = LEAST_CPU) -> Sample:
         """Wait until the process is idle, and return a sample from the start of the idle period.

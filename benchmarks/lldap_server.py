@@ -26,12 +26,17 @@ START_SECONDS = 60.0
 
 @dataclass(frozen=True, slots=True)
 class Server:
-    """A running lldap. `pid` is None if the benchmark did not start the server."""
+    """A running lldap. `pid` is None if the benchmark did not start the server.
+
+    `ldap_port` and `database`, the SQLite file, are known only for a real lldap that it started.
+    """
 
     description: str
     url: str
     password: str = field(repr=False)
     pid: int | None = None
+    ldap_port: int | None = None
+    database: Path | None = None
 
 
 def start_lldap(folder: Path) -> AbstractContextManager[Server]:
@@ -62,7 +67,9 @@ def _start_real(servers: Path, log: Path = Path(os.devnull), **settings: str) ->
         with subprocess.Popen(command, stdout=output, env=environment) as server:
             try:
                 _wait_until_healthy(url)
-                yield Server(f"{VERSION}, SQLite in memory", url, TEST_PASSWORD, server.pid)
+                description = f"{VERSION}, SQLite in memory"
+                database = Path(folder) / "users.db"
+                yield Server(description, url, TEST_PASSWORD, server.pid, ports[1], database)
             finally:
                 server.kill()
 

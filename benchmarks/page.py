@@ -11,9 +11,11 @@ from benchmarks import (
     planning,
     polling,
     rebuild,
+    release,
     settled,
     targets,
     validating,
+    waits,
 )
 from benchmarks.results import Kept, Run, medians, values_of
 from benchmarks.throughput import DELETED_USERS, NEW_USERS, SWITCHES, WITH_GROUPS, WITH_PASSWORDS
@@ -60,6 +62,7 @@ def write_pages(docs: Path, kept: Kept) -> None:
         speed=_table([row for row in of(*_TIMED) if row not in baselines], _COSTS, kept.runs),
         idle=_idle_table(of(*_IDLE)),
     )
+    write_waits(docs, kept)
     _replace_tables(
         docs / "benchmarks.md",
         baselines=_table(baselines, (*_COSTS, SWITCHES), kept.runs),
@@ -67,6 +70,16 @@ def write_pages(docs: Path, kept: Kept) -> None:
         change=_table(changes, ("p50 ms", "p99 ms")),
         machine=["; ".join(f"{name}: {value}" for name, value in kept.about.items())],
     )
+
+
+def write_waits(docs: Path, kept: Kept) -> None:
+    """Write the LDAP client's waits, and their comparison with the last release."""
+    rows = [row for each in waits.SCENARIOS for row in medians(kept.runs) if row.scenario == each]
+    own = [row for row in rows if row.contestant != release.NAME]
+    released = [row for row in rows if row.contestant == release.NAME]
+    names = (waits.AT_START, waits.LATER, waits.RESTART, waits.POLL, waits.UNDONE, waits.PEAK)
+    _replace_tables(docs / "performance.md", waits=_table(own, names))
+    _replace_tables(docs / "benchmarks.md", waits=_table(released, names))
 
 
 def _replace_tables(path: Path, **tables: Iterable[str]) -> None:

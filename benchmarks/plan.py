@@ -19,6 +19,7 @@ from benchmarks import (
     settled,
     throughput,
     validating,
+    waits,
 )
 from benchmarks.bed import BenchmarkBed
 from benchmarks.results import Run
@@ -79,6 +80,7 @@ def _targets(count: int) -> list[Contest]:
         Contest({guest.BYTES: guest.sent_bytes, guest.REFUSED: guest.refused_logins}, 6),
         Contest({guest.DISABLED: guest.disabled_people}, 5),
         Contest({guest.LOG: guest.log_growth}, guest.LOG_USERS),
+        Contest({waits.NAME: partial(waits.run, smaller=(count * 3 // 10, 2 * count))}, 9 * count),
     ]
 
 

@@ -23,7 +23,6 @@ CHANGES = 200
 # The pause between two changes, both for the operator and for the bare calls.
 REST_SECONDS = 0.02
 LISTING_SECONDS = 900.0
-RESYNC_SECONDS = 10
 DIRECTORY_SECONDS = 'lldap_operator_lldap_call_duration_seconds_sum{operation="directory"}'
 RECONCILES = "controller_runtime_reconcile_total"
 UPDATE_USER = "mutation($user: UpdateUserInput!) { updateUser(user: $user) { ok } }"
@@ -79,9 +78,7 @@ def restart(bed: BenchmarkBed, size: int) -> Iterator[Run]:
     """Measure a restart with Ready users, and a baseline that only reads the same lists."""
     with settled(bed, size) as (made, _):
         pass
-    # The first resync must come after the startup has finished, even on a slow machine.
-    options = [f"--resync-seconds={max(RESYNC_SECONDS, size // 250)}"]
-    with contestants.operator(bed, made.namespace, "users", options) as process:
+    with contestants.operator(bed, made.namespace, "users") as process:
         values = measure_start(bed, process, size) | _resync(bed, process)
     yield Run("restart", "operator", size, values)
     job = str(bed.job("listing", made.namespace))
@@ -130,32 +127,18 @@ def wait_until_settled(
         if any(CALLS in name and '"directory"' in name and '"ok"' not in name for name in found):
             raise TimeoutError(f"lldap did not answer the list: see {process.log}")
         succeeded = contestants.total(found, RECONCILES, '"error"', '"requeue')
-        if succeeded >= size and _directories(found):
+        if succeeded >= size and process.reads():
             return idle, found
-
-
-def _directories(found: dict[str, float]) -> int:
-    return sum(int(v) for name, v in found.items() if CALLS in name and '"directory"' in name)
 
 
 def _resync(bed: BenchmarkBed, process: Process) -> dict[str, float]:
     """Return the CPU time and lldap calls of one resync that finds no changes."""
     before = contestants.metrics(bed)
     began = process.sample()
-    after = before
-    count = _directories(before)
-    while _directories(after) == count:
-        time.sleep(1.0)
-        after = contestants.metrics(bed)
+    process.read_lldap(contestants.RESYNC)
     ended = process.wait_until_idle(LISTING_SECONDS)
-    after = contestants.metrics(bed)
-    # A second resync may have begun before the first one ended.
-    resyncs = _directories(after) - count
-    calls = contestants.total(after, CALLS) - contestants.total(before, CALLS)
-    return {
-        "resync CPU s": (ended.cpu - began.cpu) / resyncs,
-        "resync lldap calls": calls / resyncs,
-    }
+    calls = contestants.total(contestants.metrics(bed), CALLS) - contestants.total(before, CALLS)
+    return {"resync CPU s": ended.cpu - began.cpu, "resync lldap calls": calls}
 
 
 def one_change(bed: BenchmarkBed, size: int) -> Iterator[Run]:

@@ -4,7 +4,18 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 
-from benchmarks import access, calls, growth, guest, photos, polling, rebuild, release, settled
+from benchmarks import (
+    access,
+    calls,
+    growth,
+    guest,
+    photos,
+    polling,
+    rebuild,
+    release,
+    settled,
+    waits,
+)
 from benchmarks.results import Run
 from benchmarks.throughput import DELETED_USERS, NEW_USERS, RATE, WITH_GROUPS
 
@@ -37,6 +48,26 @@ def _against(peer: str, name: str, subject: str = "operator") -> Figure:
 
 def _growth(name: str) -> Figure:
     return lambda rows: rows[1].values[name] / rows[0].values[name]
+
+
+def _at(index: int, figure: Figure) -> Figure:
+    """Return `figure` for the runs of one size, which `index` selects from the ascending sizes."""
+
+    def of_size(rows: Sequence[Run]) -> float:
+        size = sorted({row.size for row in rows})[index]
+        return figure([row for row in rows if row.size == size])
+
+    return of_size
+
+
+def _last_growth(name: str) -> Figure:
+    return lambda rows: _at(-1, _own(name))(rows) / _at(-2, _own(name))(rows)
+
+
+def _worst_against(peer: str, name: str) -> Figure:
+    return lambda rows: max(
+        _against(peer, name)([each for each in rows if each.size == row.size]) for row in rows
+    )
 
 
 def _most(name: str) -> Figure:
@@ -139,7 +170,30 @@ GUEST = (
         polling.ANSWER_WITH_PHOTOS, "seconds to the answer", _most("seconds until it is undone"), 20
     ),
 )
-TARGETS = (*GUEST, *COSTS, *POLLING, *GROWTH)
+_MIDDLE = f"at the middle size, against {release.NAME}"
+_WITH_GROUPS = (waits.UNMANAGED, waits.MANAGED)
+WAITS = (
+    Target(
+        waits.UNMANAGED,
+        f"wait at the start, {_MIDDLE}",
+        _at(1, _against(release.NAME, waits.AT_START)),
+        0.1,
+    ),
+    *(
+        Target(each, f"wait in polls, {_MIDDLE}", _at(1, _against(release.NAME, waits.LATER)), 0.2)
+        for each in _WITH_GROUPS
+    ),
+    *(
+        Target(each, "wait in polls, largest against middle size", _last_growth(waits.LATER), 2)
+        for each in _WITH_GROUPS
+    ),
+    *(
+        Target(each, f"{name}, against {release.NAME}", _worst_against(release.NAME, name), 1.2)
+        for each in _WITH_GROUPS
+        for name in (waits.RESTART, waits.UNDONE, waits.PEAK)
+    ),
+)
+TARGETS = (*WAITS, *GUEST, *COSTS, *POLLING, *GROWTH)
 
 
 def evaluate(

@@ -12,8 +12,8 @@ SECONDS = 30.0
 class Ldap:
     """A connection to lldap's LDAP port. It is not thread-safe."""
 
-    def __init__(self, port):
-        self._socket = socket.create_connection(("127.0.0.1", port), SECONDS)
+    def __init__(self, port, seconds=SECONDS):
+        self._socket = socket.create_connection(("127.0.0.1", port), seconds)
         self._client = sansldap.LDAPClient()
 
     def close(self):
