@@ -90,9 +90,9 @@ class _Search:
         if len(self._excluded_ids) <= EXCLUDED_IDS:
             return set()
         # Take the largest group that is within the limit, or else the smallest group.
-        order = sorted((size, group) for group, size in self._large_groups().items())
-        fitting = [each for each in order if each[0] <= EXCLUDED_IDS]
-        return {group for _, group in fitting[-1:] or order[:1]}
+        by_size = sorted((size, group) for group, size in self._large_groups().items())
+        fitting = [each for each in by_size if each[0] <= EXCLUDED_IDS]
+        return {group for _, group in fitting[-1:] or by_size[:1]}
 
     def filter(self, part: set[int], skipped: Collection[str]) -> Filter | None:
         """Return the filter for the unseen members of `part`, or for all unseen accounts."""

@@ -63,7 +63,7 @@ def _users(request: Request, arguments: Arguments) -> list[Row]:
     return [user for user in users if user.columns["user_id"] in wanted]
 
 
-def _selected(wanted: Arguments, users: Table) -> set[Key]:
+def _selected(wanted: Arguments, users: Table) -> set[Key]:  # noqa: PLR0911 - one per filter
     """Return the user IDs that match the GraphQL `RequestFilter` in `wanted`.
 
     Only the filters that the operator sends are supported. A filter can list thousands of users, so

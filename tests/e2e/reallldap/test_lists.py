@@ -1,4 +1,4 @@
-"""Tests two cases in which lldap on a real database may return incomplete or wrong users.
+"""Tests that the client gets complete lists and the right users from lldap on a real database.
 
 A list may lack attributes while users are being created. On MariaDB, a username also matches
 an account whose name differs only by an accent.
@@ -10,7 +10,7 @@ from contextlib import closing
 
 import pytest
 
-from lldap import Client, Credentials, HttpTransport, Session, SystemClock
+from lldap import Client, Credentials, HttpTransport, Session, SystemClock, bulk, search
 from tests.e2e.reallldap.__main__ import real_bed
 from tests.e2e.reallldap.bed import LldapAdmin
 from tests.e2e.reallldap.servers import SERVERS, needs_servers, running_lldap
@@ -44,6 +44,33 @@ def test_read_directory_loses_no_attribute_while_users_are_created_concurrently(
             each.result()
     assert len(lists[-1]) > len(lists[0])
     assert {user.first_name for users in lists for user in users if user.id == "zoe"} == {"Zoe"}
+
+
+@pytest.mark.parametrize("server", SERVERS)
+def test_reading_group_by_group_returns_same_directory_as_one_request(server, monkeypatch):
+    with (
+        running_lldap(server) as (url, _),
+        closing(HttpTransport(url, clock=SystemClock())) as transport,
+    ):
+        own = Credentials("admin", ADMIN_PASSWORD)
+        session = Session(transport, lambda: own, clock=SystemClock(), call_seconds=60.0)
+        client = Client(session)
+        groups = [client.create_group_with_details(name).id for name in "abc"]
+        for number in range(16):
+            client.create_user(f"u{number}", f"u{number}@a.test", first_name=str(number))
+            for bit, group in enumerate(groups):
+                if number >> bit & 1:
+                    client.add_user_to_group(f"u{number}", group)
+        whole = client.read_directory()
+        for name in ("SMALL_DIRECTORY", "USERS_TOGETHER", "_UNSIZED_USERS"):
+            monkeypatch.setattr(bulk, name, 3)
+        monkeypatch.setattr(search, "EXCLUDED_IDS", 3)
+        monkeypatch.setattr(search, "_IDS_PER_GROUP", 3)
+        client = Client(session, ids_first=True)
+        for _ in range(2):
+            found = client.read_directory()
+            assert sorted(found.users, key=repr) == sorted(whole.users, key=repr)
+            assert found.groups == whole.groups
 
 
 @pytest.mark.parametrize("server", SERVERS)
