@@ -19,7 +19,7 @@ import email.utils
 import enum
 import re
 from collections.abc import Callable, Mapping
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 import orjson
 
@@ -96,14 +96,25 @@ class StatusKind(enum.Enum):
     REFUSED = "refused for another reason; the same request would be refused again"
 
 
+class Denial(NamedTuple):
+    """The refusal of a request by a ValidatingAdmissionPolicy or by an admission webhook."""
+
+    kind: str
+    """Either "admission policy" or "admission webhook"."""
+    name: str
+    explanation: str
+    """The policy's or webhook's own message. It may be empty, and may quote the request's body."""
+
+
 class StatusError(ApiFailure):
     """An error response, or an ERROR event in a watch.
 
     The response's body may be a Kubernetes Status, plain text, HTML or empty. `retry_after` is the
     delay in seconds that the server asked for, or None.
 
-    `message` comes from the server. For the codes 400 and 422 it may quote the object that was
-    sent, so ``str()`` leaves the message out and only names the invalid fields.
+    `message` comes from the server, and may quote the object that was sent. So ``str()`` leaves it
+    out for any write of a Secret, and for the codes 400 and 422 unless admission control denied the
+    request. It then names only the invalid fields, or the admission policy or webhook.
     """
 
     def __init__(
@@ -133,11 +144,29 @@ class StatusError(ApiFailure):
         return [c for c in causes if isinstance(c, dict)] if isinstance(causes, list) else []
 
     @property
+    def denial(self) -> Denial | None:
+        """The admission policy or webhook that denied the request, or None for any other error.
+
+        Only the message says so, because a policy or webhook chooses the code and the reason.
+        """
+        for kind, pattern in _DENIALS.items():
+            if found := pattern.match(self.message):
+                return Denial(kind, found["name"], found["explanation"] or "")
+        return None
+
+    @property
+    def is_secret_write(self) -> bool:
+        """Whether the request changes a Secret, so that `message` could quote the Secret's data."""
+        return bool(_SECRET_WRITE.match(self.request))
+
+    @property
     def kind(self) -> StatusKind:
         """The error's category, derived from the HTTP code and the contents of the Status."""
         if self.intercepted and self.code < 500 and self.code != 429:
             # A proxy's 403 or 404 does not mean that a permission or an object is missing.
             return StatusKind.INTERCEPTED
+        if self.code in _MISLEADING and self.denial:
+            return StatusKind.REFUSED
         if self.code == 500 and _FIELD_UNKNOWN in self.message:
             return StatusKind.SCHEMA_MISMATCH
         causes = (str(cause.get("reason")) for cause in self.causes)
@@ -150,7 +179,9 @@ class StatusError(ApiFailure):
         said = f"{self.code} {self.reason}".strip()
         if self.intercepted:
             said = describe_interception(f"HTTP {self.code}")
-        elif self.code in _QUOTING:
+        elif self.is_secret_write and (denial := self.denial):
+            said += f" (denied by the {denial.kind} {denial.name})"
+        elif self.is_secret_write or (self.code in _QUOTING and not self.denial):
             fields = dict.fromkeys(str(c["field"]) for c in self.causes if c.get("field"))
             said += f" ({', '.join(fields)})" if fields else ""
         elif self.message:
@@ -165,6 +196,25 @@ _QUOTING = frozenset({400, 422})
 A message with another code, such as the 500 of a failed server-side apply, can quote values too.
 """
 
+_SECRET_WRITE = re.compile(r"(POST|PUT|PATCH|DELETE) /api/v1/namespaces/[^/]+/secrets(/|$)")
+
+_DENIALS = {
+    "admission policy": re.compile(
+        r"""(\S+ (".*?" )?is forbidden: )?ValidatingAdmissionPolicy '(?P<name>[\w.-]+)' """
+        r"(with binding '[\w.-]+' )?denied request: (?P<explanation>.*)",
+        re.DOTALL,
+    ),
+    "admission webhook": re.compile(
+        r'admission webhook "(?P<name>[\w.-]+)" denied the request(: (?P<explanation>.*))?',
+        re.DOTALL,
+    ),
+}
+
+_MISLEADING = frozenset({401, 404, 409, 410})
+"""The HTTP codes that a webhook may choose for a denial, although they usually mean something else.
+
+For example, a caller would conclude from 404 that the object is gone.
+"""
 
 _FIELD_UNKNOWN = "field not declared in schema"
 """Part of the API server's message when a server-side apply sets a field that the CRD lacks."""

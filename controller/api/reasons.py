@@ -200,7 +200,7 @@ class Reason(enum.StrEnum):
         "The account was deleted in lldap while `LLDAP_RECREATE_DELETED_ACCOUNTS` was `false`.",
         (
             "To accept the deletion, delete the LldapUser and its manifest. To create the account "
-            "again, run `kubectl lldap recreate NAME`."
+            "again, run the command from the message."
         ),
         (LLDAP_USER,),
     )
@@ -282,7 +282,7 @@ class Reason(enum.StrEnum):
             "The spec breaks a rule of the CRD that is newer than the object, or an admission "
             "policy refuses the operator's changes."
         ),
-        "Correct the field that the message names.",
+        "Correct the field that the message names, or change the object as the policy demands.",
     )
     INVALID_VALUE = (
         "InvalidValue",
@@ -365,9 +365,8 @@ class Reason(enum.StrEnum):
             "server denies one of its requests."
         ),
         (
-            "If lldap refuses the login, check `LLDAP_ADMIN_USERNAME` first, and then the "
-            "operator's password. Otherwise check that the operator's account is in `lldap_admin`, "
-            "and check the operator's RBAC permissions and your admission policies."
+            "Do what the message says. It names the cause, such as a wrong password for lldap, a "
+            "missing RBAC permission, an admission policy or webhook, or a quota."
         ),
     )
     UNSUPPORTED_SERVER = (
@@ -388,8 +387,11 @@ class Reason(enum.StrEnum):
     KUBERNETES_UNAVAILABLE = (
         "KubernetesUnavailable",
         BACKOFF,
-        "The API server did not respond to a request that the object needs.",
-        "Nothing. The operator tries again by itself.",
+        (
+            "The API server did not respond to a request that the object needs, or could not "
+            "complete it, for example because an admission webhook is down."
+        ),
+        "Do what the message says, if it names a remedy. The operator tries again by itself.",
     )
     INTERNAL_ERROR = (
         "InternalError",

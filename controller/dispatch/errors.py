@@ -5,6 +5,7 @@ from dataclasses import dataclass
 
 from controller.api.reasons import Reason
 from controller.configuration.config import CredentialsError
+from controller.dispatch.refusals import describe_request, refusal_of
 from controller.harness import ReasonedError, fail, quoted
 from controller.harness.reasoned import reasoned
 from informers import ApiFailure, StatusError, StatusKind
@@ -43,7 +44,7 @@ class Row:
     breaker, which stops all work on lldap. `quiet` is the number of retries before the error is
     shown in the object's status. It is set for errors that usually go away by themselves.
 
-    A refusal by the API server that is listed in REFUSALS does not use its row.
+    A refusal by the API server gets its message from `refusals.py` instead.
     """
 
     error: type[BaseException]
@@ -188,29 +189,15 @@ TABLE = (
     ),
 )
 
-_DENIED = (
-    Reason.FORBIDDEN,
-    "the API server denies the operator's request: {}. Check the operator's Roles",
-)
-
-# The reason and message template for each permanent refusal by the API server. An immediate retry
-# would usually get the same response, so these errors are shown in the status at once.
+# The reason for each permanent refusal by the API server. An immediate retry would usually get the
+# same response, so these errors are shown in the status at once.
 REFUSALS = {
-    StatusKind.FORBIDDEN: _DENIED,
-    StatusKind.UNAUTHORIZED: _DENIED,
+    StatusKind.FORBIDDEN: Reason.FORBIDDEN,
+    StatusKind.UNAUTHORIZED: Reason.FORBIDDEN,
     # The API server returns HTTP 400 if an admission webhook denies a request without a code.
-    StatusKind.REFUSED: (
-        Reason.FORBIDDEN,
-        "the API server refuses the request: {}. Check the cluster's admission webhooks",
-    ),
-    StatusKind.INVALID: (
-        Reason.INVALID_SPEC,
-        "the API server refuses changes to this object: {}. Correct it, or apply the CRDs",
-    ),
-    StatusKind.SCHEMA_MISMATCH: (
-        Reason.UNSUPPORTED_SERVER,
-        "the CRDs of this cluster lack fields of the operator's release: apply its CRDs: {}",
-    ),
+    StatusKind.REFUSED: Reason.FORBIDDEN,
+    StatusKind.INVALID: Reason.INVALID_SPEC,
+    StatusKind.SCHEMA_MISMATCH: Reason.UNSUPPORTED_SERVER,
 }
 
 
@@ -224,18 +211,13 @@ def is_intercepted(error: BaseException) -> bool:
     return isinstance(error, LldapError | ApiFailure) and error.intercepted
 
 
-def _refusal(error: Exception) -> tuple[Reason, str] | None:
-    return REFUSALS.get(error.kind) if isinstance(error, StatusError) else None
-
-
 def explain(error: Exception) -> ReasonedError | None:
     """Return the error with a condition reason and message, or None if the error is unexpected."""
     if isinstance(error, ReasonedError):
         return error
-    refusal = _refusal(error)
-    if refusal is not None:
-        reason, text = refusal
-        return fail(reason, text.format(quoted(str(error))))
+    if isinstance(error, StatusError) and (refusal := refusal_of(error)):
+        reason = REFUSALS.get(error.kind, Reason.KUBERNETES_UNAVAILABLE)
+        return fail(reason, refusal.describe(describe_request(error)))
     row = row_of(error)
     if row is not None and is_intercepted(error):
         # A proxy seems to have sent this response, so keep the error's own message. The message in
@@ -270,5 +252,5 @@ def closes_gate(error: Exception) -> bool:
 
 def quiet_retries(error: Exception) -> int:
     """Return how many times to retry before the error is shown in the object's status."""
-    row = None if _refusal(error) is not None else row_of(error)
+    row = None if isinstance(error, StatusError) and error.kind in REFUSALS else row_of(error)
     return 0 if row is None else row.quiet

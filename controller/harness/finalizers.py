@@ -113,7 +113,7 @@ def _patched(kube: ObjectClient, resource: Resource, operations: list[Object], l
     except StatusError as error:
         if error.kind is StatusKind.NOT_FOUND:
             raise ObjectGone from None
-        if error.kind not in _TEST_FAILED:
+        if error.kind not in _TEST_FAILED or error.denial:
             raise
         reread(kube, resource)
         unchanged = resource.resource_version == computed_from

@@ -29,11 +29,18 @@ from controller.kubernetes.cache import (
 from controller.kubernetes.resource import instance_of, is_suspended, service_of
 from controller.ownership.entries import lldap_name_of
 from controller.ownership.status import OwnershipStatus
-from controller.watching.queues import PRIORITY_CHANGED, PRIORITY_LISTED, Queues
+from controller.watching.queues import PRIORITY_CHANGED, PRIORITY_LISTED, PRIORITY_WAITED, Queues
 from lldap import Mirror
 from lldap.names import group_key, user_key
 
 _ACCESS_FIELDS = ("allowedNamespaces", "includeGroups", "exactMembers", "disabled", "expiresAt")
+
+METADATA_SECONDS = 5.0
+"""The delay before an unready object is reconciled after a change of its other metadata.
+
+All changes within this time cause one reconcile, so a controller that keeps changing an annotation
+cannot keep a worker busy.
+"""
 
 RECOUNT_SECONDS = 10.0
 # Reconciling a large group is expensive, so the delay before status.memberCount is updated grows
@@ -94,6 +101,7 @@ class KindHandler:
     |---|---|
     | the spec, the instance or one of our annotations changes, or deletion begins | the object |
     | another client writes the status or the finalizers | the object, at low priority |
+    | another client changes other metadata of an unready object | the object, after a delay |
     | an LldapMembership is generated for spec.groups | the object, at low priority |
     | the operator's own write of the status or the finalizers comes back | not the object |
     | the object is added or removed, or `_relevant_parts` changes | usually the related objects |
@@ -154,6 +162,10 @@ class KindHandler:
                 self._set_timer(new)
             elif _operator_written_parts(old) != _operator_written_parts(new):
                 add = partial(self._queues.add, self._kind.kind, _key(new), PRIORITY_LISTED)
+                self._unless_wrote(new, add)
+            elif _may_be_corrected(old, new):
+                queue = self._queues[self._kind.kind]
+                add = partial(queue.add_after, _key(new), METADATA_SECONDS, PRIORITY_WAITED)
                 self._unless_wrote(new, add)
         if not asks and ready_of(new.get("status") or {}).get("reason") == Reason.DRIFTED:
             # The object is backing off from a change that keeps coming back in lldap. Enqueuing
@@ -393,6 +405,18 @@ def _trigger_metadata(obj: Object) -> tuple[object, ...]:
     annotations = map((metadata.get("annotations") or {}).get, OUR_ANNOTATIONS)
     deleting = "deletionTimestamp" in metadata
     return (metadata.get("generation"), instance_of(obj), deleting, *annotations)
+
+
+def _may_be_corrected(old: Object, new: Object) -> bool:
+    """Return whether an update that changed only metadata may have ended the object's failure.
+
+    For example, an admission policy can refuse the operator's writes until a label is added. The
+    informer cache drops the annotations of other tools, so only the resourceVersion shows a change.
+    Drift has its cause in lldap, and a reconcile would end its back-off early.
+    """
+    is_new = old["metadata"].get("resourceVersion") != new["metadata"].get("resourceVersion")
+    reason = ready_of(new.get("status") or {}).get("reason")
+    return is_new and not is_ready(new) and reason != Reason.DRIFTED
 
 
 def _operator_written_parts(obj: Object) -> tuple[object, ...]:

@@ -4,7 +4,6 @@ from collections.abc import Mapping
 
 from controller.access.grants import GRANTS_SHAPE
 from controller.api import webui
-from controller.api.passwordsecret import SECRET_REFUSED
 from controller.commands.cluster.connections import (
     OperatorDeployment,
     opaque_clients,
@@ -13,6 +12,7 @@ from controller.commands.cluster.connections import (
 from controller.commands.doctor.findings import DoctorFindings
 from controller.configuration.config import Config, CredentialsError
 from controller.dispatch.errors import explain_probe, is_intercepted
+from controller.dispatch.refusals import MAY_NOT
 from controller.login.record import PASSWORD_SHAPE
 from controller.ownership.formerowner import FORMER_OWNER_SHAPE
 from controller.ownership.ownerattribute import SHAPE
@@ -35,10 +35,10 @@ from lldap.names import BUILT_IN_GROUPS, LLDAP_ADMIN
 from lldap.opaque import InvalidMessage
 from lldap.passwords import OwnCredentials, PasswordExchange, ServerVersion
 
-OUTAGE = f"LldapUnavailable|Forbidden: (?!.*{SECRET_REFUSED})"
+OUTAGE = f"LldapUnavailable|Forbidden: (?!.*{MAY_NOT})"
 """A pattern for the "Reason: message" in an object's status while the operator cannot use lldap.
 
-It excludes a Forbidden that is about writing a Secret, because that comes from the API server.
+It excludes a Forbidden that comes from the API server.
 """
 
 _AGREE = "make the Secret and lldap agree; no restart is needed"

@@ -12,13 +12,10 @@ from controller.api.names import (
     SECRET_NAME_ANNOTATION,
     TEMPLATE_KEYS_ANNOTATION,
 )
-from controller.api.passwordsecret import (
-    APPLY_SECRETS_PERMISSION,
-    SECRET_REFUSED,
-    password_secret_ref,
-)
+from controller.api.passwordsecret import APPLY_SECRETS_PERMISSION, password_secret_ref
 from controller.api.reasons import Reason
 from controller.configuration.settings import Settings
+from controller.dispatch.refusals import Cause, refusal_of
 from controller.harness import Object, ReasonedError, Resource, fail
 from controller.kubernetes.cache import GENERATED_LABELS, Cache, user_owners
 from controller.kubernetes.secrets import Secrets, is_generated, owners_but_users
@@ -301,12 +298,9 @@ class GeneratedSecrets:
             if error.kind not in DENIED:
                 raise
             self._try_patch(secret, {"annotations": _VOID})
-            self.events.warning(
-                user,
-                EventReason.SECRET_LEFT,
-                f"Secret {secret.key} is no longer used, and the operator may not delete it: "
-                f"delete it yourself. To give the operator that permission, {_ADD_PERMISSION}",
-            )
+            action = f"delete Secret {secret.key}, which is no longer used"
+            note = _describe_refusal(action, error, "Delete it yourself")
+            self.events.warning(user, EventReason.SECRET_LEFT, note)
         else:
             self.events.normal(user, EventReason.SECRET_DELETED, f"Secret {secret.key} was deleted")
 
@@ -334,23 +328,25 @@ class GeneratedSecrets:
             in_use = (PasswordStatus(user.recorded).secret or {}).get("uid") == secret.uid
             if _generates(user) and (in_use or name == _secret_name(user)):
                 metadata["annotations"] = {ACCOUNT_ANNOTATION: self._account(user)}
-            if not self._try_patch(secret, metadata):
+            if error := self._try_patch(secret, metadata):
+                action = f"take the owner reference off Secret {secret.key}"
                 self.events.warning(
                     user,
                     EventReason.SECRET_LEFT,
-                    f"Secret {secret.key} would be deleted with this object even if the account "
-                    "stays, and the operator may not take its owner reference off: apply the "
-                    f"Kustomize component {COMPONENT} of this release",
+                    f"{_describe_refusal(action, error)}. Otherwise the Secret would be deleted "
+                    "with this object even if the account stays",
                 )
 
-    def _try_patch(self, secret: Resource, metadata: Object) -> bool:
+    def _try_patch(self, secret: Resource, metadata: Object) -> StatusError | None:
+        """Patch the Secret's metadata if it exists. Return a denial instead of raising it."""
         try:
             self.secrets.patch(secret, metadata)
         except StatusError as error:
-            if error.kind not in {*DENIED, StatusKind.NOT_FOUND}:
+            if error.kind in DENIED:
+                return error
+            if error.kind is not StatusKind.NOT_FOUND:
                 raise
-            return error.kind is StatusKind.NOT_FOUND
-        return True
+        return None
 
     # --- Finding the Secrets that belong to an account -------------------------------------
 
@@ -486,17 +482,28 @@ def _differences(desired: Mapping[str, object], there: Mapping[str, object]) -> 
     return {name: value for name, value in desired.items() if there.get(name) != value}
 
 
+def _describe_refusal(action: str, error: StatusError, remedy: str = "") -> str:
+    """Return the message for a denied request about a Secret. `error.kind` must be in DENIED."""
+    refusal = refusal_of(error)
+    assert refusal is not None
+    if not remedy and refusal.cause is Cause.PERMISSION:
+        remedy = f"Have an admin {_ADD_PERMISSION}"
+    return refusal.describe(action, remedy)
+
+
 def _refused_error(user: Resource, name: str, error: StatusError) -> ReasonedError:
-    where = f"{user.namespace}/{name}"
-    if error.kind is StatusKind.INVALID and user.spec.get("secretTemplate"):
-        return fail(
-            Reason.INVALID_SPEC,
-            f"the API server refuses Secret {where}: check the names in spec.secretTemplate",
-        )
-    return fail(
-        Reason.FORBIDDEN,
-        f"{SECRET_REFUSED} {where}: passwordPolicy {policy_of(user)} needs permission "
-        f"to write Secrets. Use Manage, or have an admin {_ADD_PERMISSION}. If it has that, look "
-        f"for an admission policy or quota with `kubectl -n {user.namespace} create secret "
-        "generic probe --dry-run=server`",
-    )
+    refusal = refusal_of(error)
+    cause = refusal.cause if refusal else None
+    reason = Reason.FORBIDDEN
+    remedy = ""
+    if cause is Cause.INVALID and user.spec.get("secretTemplate"):
+        reason = Reason.INVALID_SPEC
+        remedy = "Correct spec.secretTemplate"
+    elif cause is Cause.PERMISSION:
+        remedy = f"Use passwordPolicy Manage, or have an admin {_ADD_PERMISSION}"
+    elif cause is Cause.IMMUTABLE:
+        remedy = "Name a new Secret in spec.passwordSecretRef, and the password moves there"
+    elif refusal and cause is Cause.ADMISSION:
+        remedy = f"{refusal.remedy}, or add any label that it demands to spec.secretTemplate"
+    # The message must begin with SECRET_REFUSED, which the commands look for.
+    return fail(reason, _describe_refusal(f"write Secret {user.namespace}/{name}", error, remedy))

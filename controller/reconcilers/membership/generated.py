@@ -20,8 +20,9 @@ from controller.access.specs import group_name_of, named_groups, user_id_of
 from controller.api import LLDAP_MEMBERSHIP
 from controller.api.names import USER_LABEL
 from controller.api.reasons import Reason
+from controller.dispatch.refusals import Cause, refusal_of
 from controller.dispatch.uninstall import UninstallGuard
-from controller.harness import Object, ReasonedError, Resource, StaleObject, fail, quoted
+from controller.harness import Object, ReasonedError, Resource, StaleObject, fail
 from controller.kubernetes.cache import pair
 from controller.kubernetes.client import Kube
 from controller.kubernetes.resource import has_expired, instance_of
@@ -188,14 +189,14 @@ class GeneratedMemberships:
                 LLDAP_MEMBERSHIP
             ):
                 return None
-            if error.kind not in DENIED:
+            refusal = refusal_of(error)
+            if refusal is None or error.kind not in DENIED:
                 raise
-            raise fail(
-                Reason.FORBIDDEN,
-                f"the API server does not let the operator create an LldapMembership for {group}: "
-                f"{quoted(error.message)}. Remove the group from spec.groups, or check the "
-                "operator's Roles and your admission policies",
-            ) from error
+            remedy = ""
+            if refusal.cause is Cause.ADMISSION:
+                remedy = f"{refusal.remedy}, or remove the group from spec.groups"
+            message = refusal.describe(f"create an LldapMembership for {group}", remedy)
+            raise fail(Reason.FORBIDDEN, message) from error
         return user
 
     def _existing(self, user: Resource, group: str, *, dry_run: bool) -> Resource:

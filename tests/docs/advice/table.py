@@ -308,7 +308,7 @@ REPAIRS = [
         [web_ui("add", "erin", "family"),
          web_ui("set_owner_attr", "erin", "created cluster-1 default team-a/erin gone"),
          cluster("user", "erin", "team-b")], status("erin", USER, "team-b"),
-        "does not allow adopting", is_ready("erin", USER, "team-b"), ["erin"]),
+        "has no owner", is_ready("erin", USER, "team-b"), ["erin"]),
     Row("ownership/adoption with_invitation invite",
         [*ADMIN_FROM_OLD_CLUSTER, cluster("user", "tom", "team-b", groups=["lldap_admin"])],
         status("tom", USER, "team-b", "GroupsReady"),

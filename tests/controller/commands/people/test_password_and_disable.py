@@ -95,7 +95,7 @@ def test_password_commands_fail_immediately_when_operator_may_not_write_secrets(
     bed.user("carol", "people", passwordPolicy="GenerateOnce")
     for line in ("password carol", "reset-password bob --yes"):
         code, out, err = admin.run(line)
-        assert (code, out, "permission to write Secrets" in err) == (1, "", True), err
+        assert (code, out, "may not write Secret" in err) == (1, "", True), err
     assert bed.clock.monotonic() - began < 5
 
 

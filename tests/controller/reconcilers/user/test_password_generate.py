@@ -294,7 +294,7 @@ def test_generated_password_survives_operator_crash_at_any_request(after):
     ("words", "says"),
     [
         ('User "x" cannot create resource "secrets" in API group ""', "generated-passwords"),
-        ("exceeded quota: PASSWORD", "--dry-run=server"),
+        ("exceeded quota: small, requested: PASSWORD", "ResourceQuota small"),
     ],
 )
 def test_user_reports_forbidden_with_advice_when_secret_creation_is_denied(bed, words, says):
@@ -312,7 +312,7 @@ def test_user_reports_forbidden_with_advice_when_secret_creation_is_denied(bed, 
     assert ready(bed) == ("False", "Forbidden")
     message = bed.message("LldapUser", "grafana")
     assert says in message
-    assert "exceeded" not in message
+    assert "requested" not in message
     bed.api_transport.before = lambda _call: None
     bed.run(400, step=10)
     assert ready(bed) == ("True", "Verified")
