@@ -27,7 +27,7 @@ _REQUEST = re.compile(
 _VERBS = {"GET": "read", "POST": "create", "DELETE": "delete"}
 _KINDS = {each.plural: each.kind for each in KINDS} | {"secrets": "Secret"}
 
-_FORBIDDEN = r"""(\S+ (".*?" )?is forbidden: )"""
+_FORBIDDEN = r"""(\S+ (".*?" )?is forbidden: )?"""
 _NO_PERMISSION = re.compile(
     _FORBIDDEN + r'(User ".*?" cannot (?P<verb>\w+) resource "(?P<resource>[\w./-]+)"'
     r"|cannot set (blockOwnerDeletion|an ownerRef))"

@@ -23,6 +23,9 @@ _SENTENCES = 256
 
 Smaller limits are used for names and quotations, of which only the beginning is kept.
 """
+_COMMAND = re.compile(rb"`[^`]*`")
+# Commands and quotations are matched too, so that a full stop inside them ends no sentence.
+_SENTENCE_END = re.compile(r"`[^`]*`|“.*?”|(?P<stop>\.)(?= )".encode())
 _QUOTED_BYTES = 240
 _QUOTATION = re.compile(r"“([^”]*)”?")
 # This matches words that can differ between two responses with the same error, such as numbers,
@@ -57,16 +60,34 @@ def escape_controls(text: str) -> str:
 def bounded(text: str, limit: int = MAX_CONDITION_MESSAGE_BYTES) -> str:
     """Return `text` cut to at most `limit` bytes of UTF-8, with control characters escaped.
 
-    A long message is cut in the middle, because its beginning names the object and its end says
-    what to do. With a limit below 256 bytes, the text is cut at the end instead.
+    A message gives the cause first and the remedy last, so a long message is cut in the middle. Its
+    last sentences stay whole as far as they fit into two thirds of the limit. A command in
+    backticks is either kept whole or left out. With a limit below 256 bytes, the text is cut at the
+    end instead.
     """
     # Encoding errors are replaced, because a lone surrogate cannot be encoded as UTF-8.
     encoded = escape_controls(text).encode(errors="replace")
     if len(encoded) <= limit:
         return encoded.decode()
-    last = limit // 3 if limit >= _SENTENCES else 0
-    head = encoded[: limit - last - len(_CUT.encode())].decode(errors="ignore")
-    return head + _CUT + encoded[len(encoded) - last :].decode(errors="ignore")
+    tail = encoded[_start_of_remedy(encoded, limit) :] if limit >= _SENTENCES else b""
+    end, _ = _enclosing_span(encoded, limit - len(tail) - len(_CUT.encode()))
+    return encoded[:end].decode(errors="ignore") + _CUT + tail.decode(errors="ignore")
+
+
+def _start_of_remedy(message: bytes, limit: int) -> int:
+    """Return the offset from which `bounded` keeps the end of an overlong message."""
+    earliest = len(message) - limit * 2 // 3
+    for found in _SENTENCE_END.finditer(message):
+        if found["stop"] and found.end() >= earliest:
+            return found.end()
+    start, end = _enclosing_span(message, len(message) - limit // 3)
+    return start if start >= earliest else end
+
+
+def _enclosing_span(message: bytes, offset: int) -> tuple[int, int]:
+    """Return the span of the command that a cut at `offset` would split, or else `offset` twice."""
+    spans = (each.span() for each in _COMMAND.finditer(message))
+    return next((span for span in spans if span[0] < offset < span[1]), (offset, offset))
 
 
 def quoted(text: str) -> str:

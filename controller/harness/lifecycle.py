@@ -163,6 +163,7 @@ class Harness(Generic[C]):
             _retain(resource, handler)
         if isinstance(handler, CleanupHandler):
             handler.cleanup(resource)
+        resource.is_finalized = True
         remove_finalizer(self._config.kube, resource, handler.finalizer)
         return DONE
 

@@ -16,11 +16,13 @@ class Resource:
     A Resource is not thread-safe.
     """
 
-    __slots__ = ("_recorded", "metadata", "raw", "status")
+    __slots__ = ("_recorded", "is_finalized", "metadata", "raw", "status")
 
     def __init__(self, raw: Object) -> None:
         self.refreshed(raw)
         self.status: Object = dict(self._recorded)
+        self.is_finalized = False
+        """Whether this reconcile has finished a deletion, except for removing the finalizer."""
 
     def refreshed(self, raw: Object) -> None:
         """Switch to a newer version of the object from the API server, keeping `self.status`."""

@@ -285,8 +285,8 @@ class AdoptionRules:
         cautious = settings.adoption is Adoption.IF_UNPRIVILEGED
         why = self._privilege(resource.namespace, entry) if cautious else "is in lldap already"
         refusal = (
-            f"{describe_entry(entry)} {why} and has no owner. LLDAP_ADOPTION={settings.adoption} "
-            "does not allow adopting it. "
+            f"{describe_entry(entry)} {why} and has no owner. With "
+            f"LLDAP_ADOPTION={settings.adoption}, this object changes nothing. "
         )
         if self._ownership.namesake_in_bin(resource, entry):
             options = (

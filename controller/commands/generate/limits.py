@@ -21,7 +21,6 @@ from controller.harness.conditions import MAX_CONDITION_MESSAGE_BYTES
 from controller.harness.events import EVENTS_A_SECOND, MAX_UNSENT
 from controller.ownership.notes import MAX_NOTES
 from controller.process import httpserver
-from controller.reconcilers.unapplied.note import MAX_NOTE_BYTES
 from informers import apiclient, listwatch
 from lldap import documents, passwords, session
 
@@ -123,7 +122,6 @@ _SECTIONS: Final[dict[str, tuple[str, dict[str, str]]]] = {
         "Whatever exceeds a limit is left out.",
         {
             "the message of a condition": _size(MAX_CONDITION_MESSAGE_BYTES),
-            'the note "Not applied to lldap yet" after that message': _size(MAX_NOTE_BYTES),
             f"events that wait to be sent, at {EVENTS_A_SECOND} per second": f"{MAX_UNSENT:,}",
             "`plan --output markdown`": f"{MAX_COMMENT_CHARACTERS:,} characters",
             "unknown names for which `validate` suggests a known one": f"{MAX_SUGGESTIONS}",

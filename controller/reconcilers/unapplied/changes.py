@@ -55,6 +55,7 @@ _LOG = logging.getLogger("controller.reconcilers.unapplied")
 
 # The note uses this phrase if the operator cannot compare the object with lldap.
 _ANY_CHANGE = "any change of this object"
+_REFUSALS = {Reason.CONFLICT, Reason.NOT_ADOPTED, Reason.PROTECTED_ACCOUNT}
 _SHOWN_NAMES = 3
 
 
@@ -73,19 +74,22 @@ class UnappliedChanges:
         """Add the note to the object's status, if the reconcile has set Ready to False.
 
         The messages of a pause and of a dry run already say that nothing is applied. An
-        LldapAttributeSchema gives no access.
+        LldapAttributeSchema gives no access. Nothing waits for lldap if only the removal of the
+        finalizer has failed.
         """
         ready = ready_of(resource.status)
         if ready.get("status") != "False" or ready.get("reason") == Reason.PAUSED:
             return
         has_note = without_note(ready["message"]) != ready["message"]
-        if has_note or resource.kind == LLDAP_ATTRIBUTE_SCHEMA.kind:
+        if has_note or resource.is_finalized or resource.kind == LLDAP_ATTRIBUTE_SCHEMA.kind:
             return
         try:
             changes = list(self._changes(self.cache_view().of(resource), resource))
         except Exception:  # noqa: BLE001 - the status must be written even after a bug here
             _LOG.exception("%s %s was not compared with lldap", resource.kind, resource.key)
             changes = [_ANY_CHANGE]
+        if resource.deleting:
+            changes = ["the deletion", *(each for each in changes if each != _ANY_CHANGE)]
         add_note(resource, changes)
 
     def is_status_outdated(self, resource: Resource) -> bool:
@@ -110,8 +114,6 @@ class UnappliedChanges:
 
     def _changes(self, view: CacheView, resource: Resource) -> Iterator[str]:
         reason = ready_of(resource.status).get("reason")
-        if resource.deleting:
-            yield "the deletion"
         if reason == Reason.HELD_BY_OTHER_INSTANCE:
             yield _ANY_CHANGE
         elif resource.kind == LLDAP_MEMBERSHIP.kind:
@@ -131,9 +133,9 @@ class UnappliedChanges:
         owned = next((each for each in found if view.is_subject(view.owner(each))), None)
         if named and not owned:
             # An entry of another owner is not compared, because the note would then reveal its
-            # groups and values to anyone who can create an object. Most messages of a Conflict
-            # already say that the object changes nothing.
-            if "changes nothing" not in ready_of(resource.status)["message"]:
+            # groups and values to anyone who can create an object. If the object was refused the
+            # entry, no change waits, and the message says that the object changes nothing.
+            if ready_of(resource.status).get("reason") not in _REFUSALS:
                 yield _ANY_CHANGE
         elif isinstance(owned, User):
             yield from self._of_account(view, resource, owned)

@@ -64,7 +64,7 @@ def test_each_reason_shows_in_ready_condition_kstatus_and_printer_columns(kind, 
     ready = find(obj["status"], "Ready")
     message = ready["message"]
     assert (ready["status"], ready["reason"]) == (expected, reason)
-    assert 0 < len(without_note(message).encode()) <= MAX_CONDITION_MESSAGE_BYTES
+    assert 0 < len(message.encode()) <= MAX_CONDITION_MESSAGE_BYTES
     assert expected == "True" or WHAT_TO_DO.search(message), message
     assert kstatus(obj) == expected_kstatus(reason, obj)
     printed = columns(on.bed, on)
@@ -100,7 +100,7 @@ def test_not_adopted_message_outside_a_pod_keeps_the_invitation_that_needs_no_pl
     bed.start()
     bed.user("christopher.alexander")
     bed.settle()
-    message = without_note(bed.message("LldapUser", "christopher.alexander"))
+    message = bed.message("LldapUser", "christopher.alexander")
     assert len(message.encode()) <= MAX_CONDITION_MESSAGE_BYTES
     assert "choose another username" in message
     assert message.endswith(

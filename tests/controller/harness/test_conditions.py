@@ -71,6 +71,23 @@ def test_bounded_keeps_start_and_end_of_any_text_within_byte_limit(text, limit):
     assert cut == whole or any(whole.startswith(a) and whole.endswith(b) for a, b in splits)
 
 
+COMMAND = f"`kubectl annotate lldapuser kim {'x' * 150}=1. 2`"
+
+
+@pytest.mark.parametrize("stop", [". ", ", "])
+def test_bounded_keeps_a_command_whole_or_leaves_it_out(stop):
+    for before in range(0, 600, 7):
+        for after in range(0, 600, 37):
+            cut = bounded(f"{'a' * before}{stop}Run {COMMAND} {'b' * after}")
+            assert len(cut.encode()) <= 512
+            assert "`" not in cut.replace(COMMAND, "")
+
+
+def test_bounded_cuts_a_long_cause_and_keeps_the_sentences_of_the_remedy():
+    remedy = f"Choose another name. Otherwise run {COMMAND}"
+    assert bounded(f"{'a' * 400} is taken. {remedy}").endswith(f"a… {remedy}")
+
+
 # --- setting a condition -------------------------------------------------------------------------
 
 

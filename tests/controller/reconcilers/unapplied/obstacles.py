@@ -318,7 +318,7 @@ OBSTACLES = [
     Obstacle(Reason.CONFLICT, "name taken", [GROUP], name_is_taken),
     Obstacle(Reason.CONFLICT, "older schema", [SCHEMA], older_schema),
     Obstacle(Reason.NOT_ADOPTED, "adoption is off", ENTRIES, without_adoption, EVERYTHING,
-             ANY_CHANGE),
+             "changes nothing"),
     Obstacle(Reason.PROTECTED_ACCOUNT, "made an admin", [USER], made_admin, EVERYTHING,
              home="team-a"),
     Obstacle(Reason.DELETED_IN_LLDAP, "web UI", [USER], deleted_in_lldap),

@@ -3,10 +3,11 @@
 import pytest
 
 from controller.harness import MAX_CONDITION_MESSAGE_BYTES, Resource, ready_of
-from controller.reconcilers.unapplied.note import MAX_NOTE_BYTES, add_note
+from controller.reconcilers.unapplied.note import add_note
 from tests.controller.reconcilers.unapplied.obstacles import (
     address_is_taken,
     lldap_is_down,
+    without_adoption,
     word_for_a_number,
 )
 from tests.controller.reconcilers.unapplied.world import KEYS, USER, World
@@ -86,11 +87,31 @@ def test_doctor_reports_one_cause_for_objects_with_different_notes(world):
     assert "the same cause affects LldapUser team-a/lee" in run_on(world.bed, "doctor").said
 
 
-def test_long_note_is_cut_and_leaves_the_message_whole():
-    error = "x" * MAX_CONDITION_MESSAGE_BYTES
+def test_object_that_may_not_adopt_its_account_does_not_say_that_a_change_waits(world):
+    without_adoption(world, USER)
+    world.wait()
+    assert (world.reason(USER), note(world)) == ("NotAdopted", "")
+    assert "this object changes nothing" in world.message(USER)
+
+
+def with_note(message, changes):
     resource = Resource({"metadata": {}})
-    resource.status["conditions"] = [{"type": "Ready", "message": error}]
-    add_note(resource, [f"the removal from {'g' * 300}"])
-    message = ready_of(resource.status)["message"]
-    assert message.startswith(f"{error}. Not applied to lldap yet: the removal from g")
-    assert len(message.encode()) == MAX_CONDITION_MESSAGE_BYTES + MAX_NOTE_BYTES
+    resource.status["conditions"] = [{"type": "Ready", "message": message}]
+    add_note(resource, changes)
+    noted = ready_of(resource.status)["message"]
+    assert len(noted.encode()) <= MAX_CONDITION_MESSAGE_BYTES
+    return noted
+
+
+def test_note_counts_the_changes_that_do_not_fit_and_leaves_the_message_whole():
+    error = "x" * 430
+    changes = ["the lock-out", "the removal from wiki", "the change of sshpublickey", "the expiry"]
+    assert with_note(error, changes) == (
+        f"{error}. Not applied to lldap yet: the lock-out, the removal from wiki, and 2 more"
+    )
+
+
+def test_note_shortens_the_cause_of_a_full_message_but_not_its_remedy():
+    remedy = "Run `kubectl get lldapuser kim`"
+    message = with_note(f"{'x' * 475}. {remedy}", ["the lock-out", "the expiry"])
+    assert message.endswith(f"x… {remedy}. Not applied to lldap yet: the lock-out, and 1 more")
