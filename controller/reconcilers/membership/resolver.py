@@ -17,6 +17,7 @@ from controller.harness import ReasonedError, Resource, fail
 from controller.kubernetes.cache import names_in
 from controller.kubernetes.resource import instance_of
 from controller.ownership.entries import is_built_in, lldap_name_of, name_of
+from controller.ownership.recyclestate import recycle_state
 from controller.ownership.returning import restore_advice
 from controller.reconcilers.matcher import (
     GroupCandidate,
@@ -83,7 +84,7 @@ def resolve_references(
         if advice := _closed_group_advice(view, namespace, group):
             message = f"{asker.key} waits for the group {group_name} of another namespace: {advice}"
             raise fail(Reason.DEPENDENCY_NOT_READY, message) from error
-        raise _missing_dependency_error(view, asker, LLDAP_GROUP, group_name) from error
+        raise _missing_dependency_error(view, asker, LLDAP_GROUP, group_name, user) from error
     return users[matched_user], groups[matched_group]
 
 
@@ -160,7 +161,7 @@ def _closed_group_advice(view: CacheView, namespace: str, group: Group | None) -
 
 
 def _missing_dependency_error(
-    view: CacheView, asker: Resource, kind: Kind, name: str
+    view: CacheView, asker: Resource, kind: Kind, name: str, member: User | None = None
 ) -> ReasonedError:
     field = "username" if kind is LLDAP_USER else "displayName"
     declaring = view.cache.by_lldap_name(kind, _key(kind, name))
@@ -185,12 +186,29 @@ def _missing_dependency_error(
     elif owner is not None and owner.namespace == asker.namespace:
         new_name = owner.spec.get(field)
         advice = f'{kind.kind} {owner.name} is renaming the group to "{new_name}": write that{how}'
+    elif member and (renamed := _renamed_group(view, asker.namespace, member, name)):
+        advice = f'the group is now called "{renamed.display_name}": write that{how}'
     else:
         advice = _describe_absence(view, asker.namespace, kind, name, how)
     return fail(
         Reason.DEPENDENCY_NOT_READY,
         f'{asker.key} waits for the {kind.kind} with {field} "{name}": {advice}',
     )
+
+
+def _renamed_group(view: CacheView, namespace: str, member: User, name: str) -> Group | None:
+    """Return the group that `namespace` granted to the account as `name`, if it was renamed since.
+
+    A group in the recycle bin is not returned, although it has another name there too.
+    """
+    record = view.account(member).record
+    for group in view.groups(view.mirror.groups_of(member.id)):
+        granted_as = {
+            group_key(e.name) for e in record.grants_for(group) if e.namespace == namespace
+        }
+        if group_key(name) in granted_as - {name_of(group)} and not recycle_state(group):
+            return group
+    return None
 
 
 def _describe_absence(view: CacheView, namespace: str, kind: Kind, name: str, how: str) -> str:

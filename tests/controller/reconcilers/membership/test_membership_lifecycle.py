@@ -25,6 +25,22 @@ def test_membership_suggests_display_name_when_group_name_is_object_name(bed):
     bed.until(lambda: said in bed.message("LldapMembership", "alice-dev-team"))
 
 
+def test_membership_of_a_renamed_group_names_the_new_name_and_its_advice_keeps_the_member(bed):
+    bed.user("alice")
+    bed.apply("LldapGroup", "night-shift", {"displayName": "nights"})
+    bed.membership("alice", "nights")
+    becomes(bed, "LldapMembership", "alice-nights", ("True", "Verified"))
+    bed.merge("LldapGroup", "night-shift", {"spec": {"displayName": "ovens"}})
+    said = 'the group is now called "ovens": write that in a new LldapMembership and delete this'
+    bed.until(lambda: said in bed.message("LldapMembership", "alice-nights"))
+
+    bed.membership("alice", "ovens")
+    bed.delete("LldapMembership", "alice-nights")
+    becomes(bed, "LldapMembership", "alice-ovens", ("True", "Verified"))
+    bed.until(lambda: not bed.exists("LldapMembership", "alice-nights"))
+    assert "removeUserFromGroup" not in bed.mutations()
+
+
 def test_membership_user_name_and_group_name_are_immutable(bed):
     alice_in_devs(bed)
     for field in ("userName", "groupName"):
