@@ -60,7 +60,7 @@ spec:
           labels:
             severity: critical
           annotations:
-            summary: All work for lldap waits.
+            summary: The operator cannot reach or log in to lldap, and applies no change.
             description: >-
               lldap does not answer, refuses the operator's login, or the operator's account is not
               in lldap_admin any more.
