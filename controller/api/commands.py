@@ -4,7 +4,7 @@ import shlex
 from typing import Final
 
 from controller.api.fields import Kind
-from controller.api.names import DEFAULT_INSTANCE
+from controller.api.names import DEFAULT_INSTANCE, RECREATE_ANNOTATION, RESET_PASSWORD_ANNOTATION
 from controller.api.user import LLDAP_USER
 
 FOLDER: Final = "--output", "accounts"
@@ -79,3 +79,27 @@ def retain_command(kind: str, namespace: str, name: str) -> str:
     """Return the command that sets an object's spec.deletionPolicy to Retain."""
     patch = "--type=merge", "-p", '{"spec":{"deletionPolicy":"Retain"}}'
     return f"`{shlex.join(('kubectl', '-n', namespace, 'patch', kind.lower(), name, *patch))}`"
+
+
+def reset_command(namespace: str, name: str) -> str:
+    """Return the command that requests a new first password from an LldapUser, without the plugin.
+
+    The annotation needs a new value for each reset, so the shell inserts the time.
+    """
+    return f"`{_annotate(namespace, name, f'{RESET_PASSWORD_ANNOTATION}=')}$(date +%s)`"
+
+
+def recreate_command(namespace: str, name: str, uuid: str) -> str:
+    """Return the command that creates an LldapUser's deleted account again, without the plugin."""
+    return f"`{_annotate(namespace, name, f'{RECREATE_ANNOTATION}={uuid}')}`"
+
+
+def password_command(namespace: str, secret: str) -> str:
+    """Return the command that prints the password in a generated Secret, without the plugin."""
+    get = shlex.join(("kubectl", "-n", namespace, "get", "secret", secret))
+    return f"`{get} -o jsonpath='{{.data.password}}' | base64 -d`"
+
+
+def _annotate(namespace: str, name: str, annotation: str) -> str:
+    words = "annotate", "--overwrite", "lldapuser", name, annotation
+    return shlex.join(("kubectl", "-n", namespace, *words))

@@ -59,3 +59,14 @@ def disabled_by(user: Resource, account: User, inherited: str, *, is_guarded: bo
         return inherited
     record = read_record(account)
     return user.uid if is_guarded or (record and record.disabled_by) else ""
+
+
+def how_to_enable(user: Resource) -> str:
+    """Return advice on how to end a lock-out that is not an expiry, with kubectl alone.
+
+    Only an inherited lock-out needs `disabled: false`. Otherwise that value is not advised, because
+    in a manifest it would let a GitOps tool undo a later lock-out by `kubectl patch`.
+    """
+    if user.spec.get("disabled"):
+        return "remove spec.disabled from the LldapUser and from its manifest"
+    return "set spec.disabled to false"

@@ -5,8 +5,8 @@ from functools import cached_property
 from typing import Final
 
 from controller.api import PasswordPolicy
-from controller.api.commands import user_command
-from controller.api.names import DEFAULT_INSTANCE, PASSWORD_ATTRIBUTE
+from controller.api.commands import reset_command
+from controller.api.names import PASSWORD_ATTRIBUTE
 from controller.harness import Object
 from controller.login.record import (
     ENFORCING,
@@ -39,7 +39,7 @@ class LoginFacts:
 
     uid: str
     namespace: str
-    instance: str = DEFAULT_INSTANCE
+    name: str = ""
     policy: PasswordPolicy
     is_disabled: bool = False
     disabled_by: str = ""
@@ -114,7 +114,7 @@ class LoginFacts:
 
     def reset_command(self) -> str:
         """Return the command that gives the account a new first password."""
-        return user_command("reset-password", self.user.id, self.namespace, self.instance)
+        return reset_command(self.namespace, self.name)
 
     @property
     def sets_once(self) -> bool:

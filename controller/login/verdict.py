@@ -4,7 +4,7 @@ import enum
 from typing import Final, NamedTuple
 
 from controller.api import PasswordPolicy, webui
-from controller.api.commands import user_command
+from controller.api.commands import password_command
 from controller.api.names import PasswordState
 from controller.login.facts import WITHOUT_PASSWORD, LoginFacts
 from controller.login.record import SETTING_ONCE, ResetResult, Stage, reset_digest
@@ -180,7 +180,7 @@ def _judge_generated_password(facts: LoginFacts) -> PasswordVerdict:
             f"the account was moved. If it needs a new one, {advice}"
         )
         return PasswordVerdict(PasswordSyncState.AS_DECLARED, note)
-    show = user_command("password", facts.user.id, facts.namespace, facts.instance)
+    show = password_command(facts.namespace, facts.status.generated_secret)
     return PasswordVerdict(
         PasswordSyncState.AS_DECLARED, command=f"For its first password, run {show}"
     )
@@ -188,7 +188,10 @@ def _judge_generated_password(facts: LoginFacts) -> PasswordVerdict:
 
 def _how_to_get_password(facts: LoginFacts) -> str:
     if facts.policy in SETTING_ONCE:
-        return f"run {facts.reset_command()}"
+        # With InitialOnly, a reset would otherwise bring back the old first password.
+        is_read = facts.policy is PasswordPolicy.INITIAL_ONLY
+        first = "put a new password into its Secret, and " if is_read else ""
+        return f"{first}run {facts.reset_command()}"
     return (
         f'{webui.FORGOT_PASSWORD}, have an admin click "Modify password" on the user\'s page, '
         f"or {how_to_generate(facts)}"

@@ -26,6 +26,7 @@ from controller.harness import Object, Resource
 from controller.harness.conditions import find
 from controller.kubernetes.resource import instance_of, is_paused
 from controller.ownership.entries import lldap_name_of
+from controller.ownership.status import OwnershipStatus
 from controller.reconcilers.unapplied.note import without_note
 from controller.reconcilers.user.status import MISSING
 from informers import ApiFailure
@@ -101,7 +102,8 @@ def check_conditions(objects: list[Resource], settings: Settings, findings: Doct
         root = next(filter(None, map(roots.get, _awaited(each))), each)
         symptom = f"{trouble_of(root).get('reason')}: {_cause(root)}"
         if not findings.add_to_cause(f"{each.kind} {each.key}", symptom):
-            own_names = "|".join(map(re.escape, filter(None, (root.name, lldap_name_of(root)))))
+            identity = root.name, lldap_name_of(root), OwnershipStatus(root.recorded).uuid
+            own_names = "|".join(map(re.escape, filter(None, identity)))
             by_cause[re.sub(rf"\b({own_names})\b", "", symptom)].append(each)
     for first, *others in by_cause.values():
         subject = f"{first.kind} {first.key}"

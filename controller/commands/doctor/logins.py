@@ -20,7 +20,14 @@ from controller.commands.terminal.text import join_names, name_or_placeholder
 from controller.configuration.settings import Settings
 from controller.harness import Resource
 from controller.login.disabled import inherited_lock_out
-from controller.login.record import ENFORCING, Stage, password_date, policy_of, read_record
+from controller.login.record import (
+    ENFORCING,
+    SETTING_ONCE,
+    Stage,
+    password_date,
+    policy_of,
+    read_record,
+)
 from controller.login.status import PasswordStatus
 from controller.ownership.entries import lldap_name_of, name_of, virtual_groups
 from controller.ownership.status import OwnershipStatus
@@ -140,6 +147,7 @@ def _check_passwords(
     accounts: list[tuple[User, Resource | None]], settings: Settings, findings: DoctorFindings
 ) -> None:
     lost = []
+    resettable = []
     replaced = []
     for user, owner in accounts:
         record = read_record(user)
@@ -147,17 +155,24 @@ def _check_passwords(
             continue
         if record.stage is Stage.LOST:
             lost.append(user)
+            if owner and policy_of(owner) in SETTING_ONCE:
+                resettable.append(user.id)
         elif record.stage is Stage.FIRST and owner and _has_new_first_password(user, owner):
             replaced.append(owner)
     if lost:
         # lldap before 0.6.3 does not report when a password was changed. These accounts may then
         # have a new password already, so the finding is only a note.
         is_sure = lost[0].password_modified_date is not None
+        fix = f"{webui.set_password('each account')}. The people can also {webui.FORGOT_PASSWORD}"
+        if resettable:
+            # The status knows the password policy, so its advice is not repeated here.
+            reset = f"for {join_names(resettable)}, do what the LldapUser's Ready message says"
+            fix = reset if len(resettable) == len(lost) else f"{reset}. For the others, {fix}"
         (findings.attention if is_sure else findings.note)(
             "destroyed passwords",
             "these accounts are enabled again, but a lock-out destroyed their passwords: "
             + join_names([each.id for each in lost]),
-            f"{webui.set_password('each account')}. The people can also {webui.FORGOT_PASSWORD}",
+            fix,
         )
     if names := [*map(lldap_name_of, replaced)]:
         disable = folder_command("disable", name_or_placeholder(names), instance=settings.instance)

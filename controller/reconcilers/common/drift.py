@@ -8,13 +8,11 @@ import threading
 from dataclasses import dataclass, field
 
 from controller.api import LLDAP_USER
-from controller.api.commands import folder_command
 from controller.api.names import OWNER_ATTRIBUTE, UndoneType
 from controller.api.reasons import Reason
 from controller.api.shared import MAX_UNDONE, UNDONE_CHANGES
 from controller.harness import Object, Resource, ready_of
-from controller.kubernetes.resource import instance_of
-from controller.login.disabled import disabled_reason
+from controller.login.disabled import disabled_reason, how_to_enable
 from controller.ownership.entries import lldap_name_of
 from controller.ownership.recyclestate import format_time
 from controller.process.clock import Clock
@@ -38,7 +36,7 @@ def advise_on_reopened_account(user: Resource, now: datetime.datetime) -> str:
     if disabled_reason(user, now) is Reason.EXPIRED:
         way_back = "set a later spec.expiresAt"
     else:
-        way_back = f"run {folder_command('enable', name, instance=instance_of(user.raw))}"
+        way_back = how_to_enable(user)
     return (
         f"To let {name} back in, {way_back}. If no admin made the change, a browser is still "
         'logged in to the account: follow "Somebody else has used an account" in '

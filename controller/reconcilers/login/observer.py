@@ -71,7 +71,7 @@ class LoginObserver:
         return LoginFacts(
             uid=resource.uid,
             namespace=resource.namespace,
-            instance=ctx.cache_view.settings.instance,
+            name=resource.name,
             policy=policy,
             is_disabled=bool(ctx.disabled),
             disabled_by=disabled_by(resource, user, inherited, is_guarded=is_guarded),

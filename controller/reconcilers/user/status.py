@@ -8,7 +8,6 @@ from controller.access.privileges import protecting_groups, raise_if_protected
 from controller.access.specs import named_groups
 from controller.access.verdict import Cause
 from controller.api import webui
-from controller.api.commands import folder_command
 from controller.api.ignored import find_ignored_user_fields
 from controller.api.names import GROUPS_READY
 from controller.api.reasons import Reason
@@ -22,6 +21,7 @@ from controller.harness import (
     remove_condition,
     set_condition,
 )
+from controller.login.disabled import how_to_enable
 from controller.ownership.adoption import with_invitation
 from controller.ownership.entries import name_of
 from controller.ownership.ownerattribute import OwnerOrigin
@@ -77,15 +77,13 @@ def ready_outcome(ctx: UserContext, differences: UserDifferences, notes: Sequenc
 
 
 def _describe_lock_out(ctx: UserContext) -> str:
-    enable = folder_command("enable", ctx.lldap_name, instance=ctx.cache_view.settings.instance)
     state = "is disabled"
-    undo = f"run {enable}"
+    undo = how_to_enable(ctx.resource)
     if ctx.disabled is Reason.EXPIRED:
         state = f"expired at {ctx.resource.spec['expiresAt']}"
         undo = "set a later spec.expiresAt"
     elif ctx.cache_view.inherited_lock_out(ctx.resource, ctx.observed_user):
         state = "stays disabled, because an earlier object disabled it"
-        undo += ", or set spec.disabled to false"
     return (
         f"{ctx.label} {state}: it is in no group, and its password no longer works. SSH keys, "
         f"passkeys and open LDAP connections are not affected. To enable the account, {undo}"

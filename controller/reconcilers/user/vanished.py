@@ -10,7 +10,7 @@ rebuilt.
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from controller.api.commands import account_command
+from controller.api.commands import recreate_command
 from controller.api.names import UndoneType
 from controller.api.reasons import Reason
 from controller.api.shared import parse_expiry
@@ -31,13 +31,13 @@ def deleted_in_lldap_error(ctx: UserContext) -> ReasonedError | None:
     resource = ctx.resource
     if not stays_deleted(settings, ctx.cache_view.mirror, resource):
         return None
-    recreate = account_command("recreate", ctx.lldap_name, instance=settings.instance)
+    uuid = former_uuid(settings, ctx.cache_view.mirror, resource)
+    recreate = recreate_command(resource.namespace, resource.name, uuid)
     return fail(
         Reason.DELETED_IN_LLDAP,
         f"{ctx.label} was deleted in lldap, and is not created again. If the person has left, "
         f"delete LldapUser {resource.key} and its file. To create the account with its declared "
-        f"groups, run {recreate}; after a restore of an older database, give --all instead of the "
-        "name",
+        f"groups, run {recreate}. After a restore of an older database, see docs/run/backup.md",
     )
 
 

@@ -133,6 +133,19 @@ def test_replacing_mismatched_schema_as_advised_keeps_the_attribute_in_lldap(bed
 
 
 @with_both_setups
+def test_retained_account_is_locked_out_by_applying_its_object_again_as_advised(bed):
+    bed.user("tom", "team-b", deletionPolicy="Retain", expiresAt="2999-01-01")
+    bed.run(2)
+    bed.delete(USER, "tom", "team-b")
+    bed.run(40, step=10)
+    assert any("apply the object again with disabled: true" in each[3] for each in bed.events.seen)
+    bed.user("tom", "team-b", disabled=True)
+    assert "To enable the account, remove spec.disabled" in advice(bed, USER, "tom")
+    bed.merge(USER, "tom", {"spec": {"disabled": None}}, "team-b")
+    assert "is in lldap as declared" in advice(bed, USER, "tom")
+
+
+@with_both_setups
 def test_no_advice_to_create_what_exists_under_another_name_or_in_another_state(bed):
     dry_run = {"lldap-operator.lukidoescode.com/dry-run": "true"}
     bed.apply(GROUP, "chess", {"displayName": "Chess Club"}, "team-b")

@@ -63,6 +63,16 @@ def prints_password(name="bob"):
     return lambda admin, said: admin.logs_in(name, said)
 
 
+def has_generated_password(name="bob"):
+    """Return an outcome that runs the command in the status, which prints the first password."""
+
+    def outcome(admin, _):
+        (command,) = re.findall(r"For its first password, run `(.*)`", status(name)(admin)[0])
+        return admin.logs_in(name, admin.type(command)[1])
+
+    return outcome
+
+
 def is_out(*names):
     return lambda admin, _: all(map(admin.is_out, names or ["bob"]))
 
@@ -233,7 +243,8 @@ def enable_during_an_apply(admin):
 
 
 def forbid_secrets(admin):
-    denied = status_answer(403, "Forbidden")
+    why = 'secrets is forbidden: User "operator" cannot create resource "secrets" in API group ""'
+    denied = status_answer(403, "Forbidden", why)
     admin.bed.api_transport.before = lambda call: (
         denied if call.method == "POST" and call.path.endswith("/secrets") else None
     )
@@ -254,18 +265,6 @@ def install_warning(admin):
     for path, document in policies():
         if document["metadata"]["name"] == "lldap-operator-remaining-login":
             admin.bed.admin.post(path, document)
-
-
-def install_policy_against_secrets(admin):
-    rule = {"apiGroups": [""], "apiVersions": ["*"], "operations": ["CREATE"]}
-    policy = {
-        "matchConstraints": {"resourceRules": [rule | {"resources": ["secrets"]}]},
-        "validations": [{"expression": "false", "message": "no", "reason": "Forbidden"}],
-    }
-    binding = {"policyName": "no-secrets", "validationActions": ["Deny"]}
-    for plural, spec in (("policies", policy), ("policybindings", binding)):
-        path = f"/apis/admissionregistration.k8s.io/v1/validatingadmission{plural}"
-        admin.bed.admin.post(path, {"metadata": {"name": "no-secrets"}, "spec": spec})
 
 
 def delete_crd(kind):

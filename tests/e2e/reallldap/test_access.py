@@ -253,7 +253,7 @@ def test_changing_policy_from_ignore_to_initial_only_sets_password_or_advises_re
     # lldap 0.6.2 does not report whether a password has been set, so the operator needs a reset.
     if site.server.version == "0.6.2":
         assert not site.binds("late", FIRST)
-        assert "lldap reset-password late" in site.message(USER, "late")
+        assert "/reset-password-at=" in site.message(USER, "late")
         site.annotate(USER, "late", RESET, "1")
         wait_until(lambda: site.binds("late", FIRST), "the reset")
     assert site.binds("late", FIRST)

@@ -94,12 +94,12 @@ def test_doctor_reports_lost_secrets_and_disabled_or_orphaned_accounts_after_reb
     files = [*FILES[:-1], app]
     said = planning.plan(bed, files)[1]
     assert re.search("people/ann stays disabled: an earlier.*lldap enable ann", said)
-    assert re.search("people/ben: DeletedInLldap.*lldap recreate ben", said)
+    assert re.search("people/ben: DeletedInLldap.*lldapuser ben .*/recreate=", said)
     planning.apply(bed, files)
     ann, cem, ben, application = doctor(bed)
     assert re.search("(?s)an earlier object.*lldap disable ann.*lldap enable ann", ann)
     assert "can still log in: cem" in cem
-    assert "lldap recreate ben" in ben
+    assert "annotate --overwrite lldapuser ben" in ben
     assert "their Secret was lost: app" in application
     planning.apply(bed, [person("ann", disabled=True)])
     assert doctor(bed) == [cem, ben, application]
@@ -169,7 +169,7 @@ def test_doctor_demands_action_for_password_on_disabled_account_but_not_for_othe
     wait(bed)
     session, repairs = doctor(bed)
     assert session.startswith("ACTION  disabled accounts: somebody set the password of ann")
-    assert "-> To let ann back in, run `kubectl lldap enable ann" in session
+    assert "-> To let ann back in, remove spec.disabled" in session
     assert '"Somebody else has used an account" in docs/guides/joining-and-leaving.md' in session
     assert (repairs[:4], repairs.count("undid"), repairs.count("change stay")) == ("note", 2, 1)
     assert "expiresAt" not in session + repairs

@@ -46,7 +46,7 @@ def test_status_advice_to_use_generate_once_works_when_followed_minutes_later(
     bed.run(3)
     advice = bed.message(USER, "carol")
     assert "set passwordPolicy to GenerateOnce" in advice
-    needs_reset = "lldap reset-password" in advice
+    needs_reset = "/reset-password-at=" in advice
     assert needs_reset == (is_adopted or not has_dates)
     bed.run(180, step=30)
     bed.user("carol", annotations={RESET_PASSWORD_ANNOTATION: "1"} if needs_reset else {}, **ONCE)

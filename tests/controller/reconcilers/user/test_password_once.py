@@ -74,7 +74,7 @@ def test_first_password_secret_exists_until_the_person_changes_the_password(bed)
     assert re.fullmatch(rb"([a-z2-9]{4}-){3}[a-z2-9]{4}", generated(bed))
     assert can_log_in(bed, generated(bed))
     assert (bed.ready("LldapUser", "alice"), state(bed)) == (VERIFIED, "Initial")
-    assert "`kubectl lldap password alice -n team-a`" in bed.message("LldapUser", "alice")
+    assert "`kubectl -n team-a get secret " in bed.message("LldapUser", "alice")
     forget_the_past(bed)
     resync(bed)
     assert bed.mutations() == bed.api_writes() == []
@@ -111,7 +111,7 @@ def test_adopted_account_keeps_its_password_until_a_reset(bed):
     Directory(bed).make_user("alice")
     apply(bed, reset="in the manifest from the start")
     assert (registrations(bed), bed.exists("Secret", "pw"), state(bed)) == (0, False, "Unknown")
-    assert "lldap reset-password alice" in bed.message("LldapUser", "alice")
+    assert "/reset-password-at=" in bed.message("LldapUser", "alice")
     apply(bed, reset="now")
     assert can_log_in(bed, generated(bed))
 

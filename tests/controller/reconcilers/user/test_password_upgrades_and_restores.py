@@ -85,7 +85,8 @@ def test_delayed_first_password_does_not_replace_chosen_password_on_old_lldap():
     bed.run(130, step=65)
     allow_secrets(bed)
     assert (can_log_in(bed, HERS), "PasswordNotSet" in warnings(bed)) == (True, True)
-    assert "If it needs one, run `kubectl lldap reset-password" in message(bed)
+    assert "If it needs one, " in message(bed)
+    assert "/reset-password-at=" in message(bed)
     annotate(bed, "1")
     assert can_log_in(bed, generated(bed))
 

@@ -72,7 +72,7 @@ def test_switching_from_ignore_warns_instead_of_setting_a_first_password(bed, po
     resync(bed)
     assert can_log_in(bed, HERS.encode())
     assert bed.events.reasons() == ["PasswordNotSet"]
-    assert "lldap reset-password alice" in bed.message("LldapUser", "alice")
+    assert "/reset-password-at=" in bed.message("LldapUser", "alice")
 
 
 def test_account_hand_over_keeps_password_when_first_reconcile_fails(bed):

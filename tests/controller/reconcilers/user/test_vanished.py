@@ -27,7 +27,7 @@ def deleted_alice(policy="GenerateOnce"):
 def test_account_deleted_in_lldap_stays_deleted_after_restart_edit_pause_or_dry_run(annotation):
     bed = deleted_alice()
     assert bed.ready(USER, "alice") == DELETED
-    assert "`kubectl lldap recreate alice`" in bed.message(USER, "alice")
+    assert "annotate --overwrite lldapuser alice" in bed.message(USER, "alice")
     for value in ("true", None):
         bed.annotate(USER, "alice", annotation, value)
         bed.settle()

@@ -154,7 +154,7 @@ def test_retained_group_warns_that_include_groups_no_longer_applies(bed, spec):
     ("successor", "advice"),
     [
         ("elsewhere/ana", "It is kept for LldapUser elsewhere/ana, so create that object. Only if"),
-        ("ana", "To end that, run"),
+        ("ana", "To end that, apply the object again"),
     ],
     ids=["another object", "the object itself"],
 )
