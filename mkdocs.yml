@@ -66,6 +66,7 @@ nav:
           - Troubleshooting: run/troubleshooting.md
   - Tasks:
       - Install:
+          - Install options: run/install-options.md
           - Build the image: run/image.md
           - Install an lldap: quickstart.md
           - The kubectl plugin: run/plugin.md
@@ -96,6 +97,7 @@ nav:
       - Operations:
           - Monitoring: run/monitoring.md
           - Backup and restore: run/backup.md
+          - Maintenance of lldap: run/maintenance.md
           - Upgrade: run/upgrade.md
           - Uninstall: run/uninstall.md
           - Performance: performance.md

@@ -2229,7 +2229,7 @@ data:
   LLDAP_MASS_DELETION_THRESHOLD: '3'
   LLDAP_VIRTUAL_GROUP_NAMESPACE: people
   # EDIT these five settings, and the image just below them. Further settings go here too.
-  # If the operator runs already, keep its cluster id: see docs/run/upgrade.md.
+  # If you have chosen a cluster id before, keep it.
   LLDAP_CLUSTER_ID: home
   LLDAP_URL: http://lldap.lldap.svc:17170
   LLDAP_ADMIN_USERNAME: kubernetes

@@ -1,4 +1,4 @@
-"""Runs the README's example and draws its output as docs/terminal.svg (`make picture`).
+"""Runs the plugin's example and draws its output for the README (`make picture`).
 
 The example uses the real kubectl, kubectl plugin and operator, with the sandbox's API server and
 lldap.
@@ -12,7 +12,8 @@ from pathlib import Path
 from rich.console import Console
 from rich.text import Text
 
-from tests.support.docpages import DOCS, ROOT, blocks
+from tests.docs.sections import OPTIONS
+from tests.support.docpages import DOCS, blocks
 from tests.support.docwalk import walk
 
 PICTURE = DOCS / "terminal.svg"
@@ -20,7 +21,7 @@ PICTURE = DOCS / "terminal.svg"
 # desktop browser from enlarging the picture further.
 COLUMNS = 50
 WIDTH = 460
-(_EXAMPLE,) = (each.text for each in blocks(ROOT / "README.md") if "lldap adopt" in each.text)
+(_EXAMPLE,) = (each.text for each in blocks(OPTIONS) if "lldap adopt" in each.text)
 ADOPT, *SHOWN, _ENABLE = _EXAMPLE.splitlines()
 
 

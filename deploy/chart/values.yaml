@@ -4,8 +4,7 @@ setup: ""
 
 # Identifies this cluster in lldap. A rebuilt cluster with the same id gets its accounts back. Two
 # running clusters that share an lldap need different ids. If empty, the id is the uid of the
-# namespace kube-system. If the operator runs already, use the id that `kubectl lldap doctor`
-# prints.
+# namespace kube-system. Once you have chosen an id, keep it.
 clusterId: ""
 
 lldap:

@@ -4,7 +4,8 @@
 #       namespace: lldap-operator
 #       behavior: merge
 #       literals: [LLDAP_URL=https://lldap.example.org]
-# The Secret lldap-operator (keys password, hash-key) is made by hand: see docs/start.md.
+# The Secret lldap-operator (keys password, hash-key) is made by hand: see docs/run/install.md.
+# The values of your own ConfigMap lldap-operator-settings, if it exists, win over these.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 labels:

@@ -85,8 +85,11 @@ def test_deployment_environment_loads_as_valid_operator_configuration(
 @pytest.mark.parametrize("other_setup", ["setups/one-admin", "user-roles"])
 def test_kustomization_snippets_of_install_page_build_when_combined(tmp_path, other_setup):
     whole = {}
-    for block in blocks(DOCS / "run/install.md"):
-        is_part = block.file != "values.yaml" and other_setup not in block.text
+    for block in blocks(DOCS / "run/install-options.md"):
+        is_whole = block.file.endswith("kustomization.yaml") and other_setup not in block.text
+        # test_production.py builds the snippet with `literals`.
+        is_snippet = "of the kustomization" in block.not_run and "literals:" not in block.text
+        is_part = is_whole or is_snippet
         if block.language == "yaml" and is_part:
             snippet = yaml.safe_load(block.text.replace("../deploy", "DEPLOY"))
             # The page says to add a component to the existing list.

@@ -6,13 +6,18 @@ import pytest
 import yaml
 
 from tests.deploy.manifests import settings_of
-from tests.docs.readme import HELM_SETTINGS, KUSTOMIZE_SETTINGS, SAFEGUARDS, SETTINGS
+from tests.docs.readme import SAFEGUARDS, SETTINGS
+from tests.docs.sections import OPTIONS
 from tests.support.cluster import documents
+from tests.support.docpages import blocks
 from tests.support.fastyaml import parse_manifests
 from tests.support.helm import render
 from tests.support.kustomize import DEPLOY, build, one, overlay
 
 PRINTED = SAFEGUARDS | {"LLDAP_ADOPTION": SETTINGS["LLDAP_ADOPTION"]}
+KUSTOMIZE_SETTINGS, HELM_SETTINGS = (
+    yaml.safe_load(block.text) for block in blocks(OPTIONS) if "RECYCLE_BIN" in block.text
+)
 MANIFEST = DEPLOY / "install.yaml"
 
 

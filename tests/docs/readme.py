@@ -2,7 +2,7 @@
 
 import yaml
 
-from tests.docs.sections import ONE_ADMIN_ROUTE, README
+from tests.docs.sections import ONE_ADMIN_ROUTE, OPTIONS, README
 from tests.support.docpages import DOCS, blocks
 
 PRODUCTION = DOCS / "run/production.md"
@@ -14,12 +14,7 @@ PASSWORD = next(yaml.safe_load_all(_FILES["dana.yaml"]))["stringData"]["password
 SETTINGS = yaml.safe_load(_FILES[SETTINGS_FILE])["data"]
 """The values in the README's ConfigMap lldap-operator-settings."""
 (STEP_4,) = (block.text for block in blocks(README) if "-f install.yaml" in block.text)
-RAW_SETTINGS, KUSTOMIZE_SETTINGS, HELM_SETTINGS = (
-    yaml.safe_load(block.text)
-    for block in blocks(PRODUCTION)
-    if block.language == "yaml" and not block.file
-)
-SAFEGUARDS = RAW_SETTINGS["data"]
+(SAFEGUARDS,) = (yaml.safe_load(e.text)["data"] for e in blocks(PRODUCTION) if e.language == "yaml")
 """The values that "Before production" adds to that ConfigMap."""
 (APPLY_SETTINGS,) = (block.text for block in blocks(PRODUCTION) if SETTINGS_FILE in block.text)
 """The commands that apply the settings file and restart the operator."""
@@ -53,3 +48,10 @@ def follow_production_page(reader, folder):
     reader.go(PRODUCTION)
     # The page links to this section for the first admin, grace.
     reader.go(_ADMINS, start="## Make an admin", stop="### A user in another namespace")
+
+
+def restrict_namespaces(reader, folder):
+    """Follow "Some namespaces only". The namespaces people, team-a and team-b must exist."""
+    (lines,) = (block.text for block in blocks(OPTIONS) if "WATCH_NAMESPACES:" in block.text)
+    edit_settings(folder, **yaml.safe_load(lines)["data"])
+    reader.go(OPTIONS, start="## Some namespaces only", stop="### With Kustomize or Helm")

@@ -9,13 +9,18 @@ QUICK_START, ADD_PEOPLE = DOCS / "quickstart.md", "## 3. Add your people"
 README = DOCS.parent / "README.md"
 CREATE_USER, ONE_ADMIN_ROUTE = "## Create a user", "## The setup for one admin"
 INSTALL = DOCS / "run/install.md"
+OPTIONS = DOCS / "run/install-options.md"
+MAINTENANCE = DOCS / "run/maintenance.md"
+_TRY = "### Try the plugin"
 INSTALLERS = {
     "Helm": (START, {"start": WITH_HELM, "stop": ADOPT}),
-    "Kustomize": (INSTALL, {"start": "### Kustomize for one admin", "stop": "## Helm"}),
-    "raw manifest": (INSTALL, {"start": "### Raw manifest for one admin", "stop": "## Kustomize"}),
+    "Kustomize": (OPTIONS, {"start": "### Kustomize for one admin", "stop": "## Helm"}),
+    "raw manifest": (OPTIONS, {"start": "### Raw manifest for one admin", "stop": _TRY}),
 }
 """The page and the section in which each installer installs the setup for one admin."""
-(ONE_ADMIN_KUSTOMIZATION,) = (e.text for e in blocks(INSTALL) if "setups/one-admin" in e.text)
+TRY_THE_PLUGIN = {"start": _TRY, "stop": "## Kustomize"}
+"""The section of OPTIONS in which erik gets an account, as in the README's picture."""
+(ONE_ADMIN_KUSTOMIZATION,) = (e.text for e in blocks(OPTIONS) if "setups/one-admin" in e.text)
 (APPLY_AGAIN,) = (block.text for block in blocks(START) if "people && " in block.text)
 
 # These pages need Deployments and service accounts, so test_cluster_walks.py runs them.
@@ -25,6 +30,9 @@ ON_A_CLUSTER = {
         "quickstart.md",
         "start.md",
         "run/install.md",
+        "run/install-options.md",
+        "run/maintenance.md",
+        "run/settings.md",
         "run/production.md",
         "run/troubleshooting.md",
         "run/upgrade.md",

@@ -9,7 +9,13 @@ import pytest
 from lldap.opaque import Argon2
 from tests.docs.household import START
 from tests.docs.inline import kubectl_commands
-from tests.docs.readme import PASSWORD, follow_default_route, follow_production_page
+from tests.docs.readme import (
+    PASSWORD,
+    edit_settings,
+    follow_default_route,
+    follow_production_page,
+    restrict_namespaces,
+)
 from tests.docs.sections import (
     ADD_PEOPLE,
     ADOPT,
@@ -18,10 +24,13 @@ from tests.docs.sections import (
     CREATE_USER,
     INSTALL,
     INSTALLERS,
+    MAINTENANCE,
     ON_A_CLUSTER,
     ONE_ADMIN_ROUTE,
+    OPTIONS,
     QUICK_START,
     README,
+    TRY_THE_PLUGIN,
     WITH_HELM,
 )
 from tests.support.cluster import new_cluster
@@ -64,8 +73,8 @@ def install(reader, installer):
     reader.go(page, **part)
 
 
-def follow_readme(reader):
-    reader.go(README, start=ONE_ADMIN_ROUTE)
+def try_the_plugin(reader):
+    reader.go(OPTIONS, **TRY_THE_PLUGIN)
     password = run(reader, FIRST_PASSWORD.replace("alice", "erik"))
     assert reader.nodes.lldap.login("erik", password) == 200
 
@@ -77,8 +86,8 @@ def test_readme_steps_lead_from_install_yaml_to_a_login_and_working_examples(rea
     lldap = reader.nodes.lldap
     groups = log_in(lldap.lldap, "dana", PASSWORD).data('{user(userId: "dana") {groups {id}}}')
     assert len(groups["user"]["groups"]) == 1
-    shown = "kubectl -n lldap-operator get deployments,configmaps -o jsonpath="
-    assert run(reader, f"{shown}{{..spec.replicas}}/{{..LLDAP_ADMIN_USERNAME}}") == "2/kubernetes"
+    shown = "kubectl -n lldap-operator get deployment/lldap-operator -o jsonpath="
+    assert run(reader, shown + "{.spec.replicas}/{..image}").startswith("2/registry.example.org/")
 
     examples = sorted(FOLDER.glob("*.yaml"))
     generating = [each for each in examples if applied_files(each)[0].parent != FOLDER]
@@ -109,19 +118,14 @@ def test_readme_steps_lead_from_install_yaml_to_a_login_and_working_examples(rea
 @pytest.mark.parametrize(
     ("start", "stop"),
     [
-        ("### With the defaults", "### Raw manifest for one admin"),
         ("### Settings in Git", "### Kustomize for one admin"),
         pytest.param("## Helm", "### Values", marks=pytest.mark.skipif(not HELM, reason=NO_HELM)),
     ],
-    ids=["raw manifest", "Kustomize", "Helm"],
+    ids=["Kustomize", "Helm"],
 )
 def test_each_installer_installs_the_defaults_on_which_the_index_example_works(reader, start, stop):
-    reader.go(INSTALL, stop="## Raw manifest")
-    edit = "s/LLDAP_ADOPTION: .*/LLDAP_ADOPTION: Never/"
-    reader.shell.replacements["cp deploy/install.yaml ."] = (
-        f"sed '{edit}' deploy/install.yaml > install.yaml"
-    )
-    reader.go(INSTALL, start=start, stop=stop)
+    reader.go(INSTALL, stop="## Build the image")
+    reader.go(OPTIONS, start=start, stop=stop)
     shown = "kubectl -n lldap-operator get deployments,configmaps -o jsonpath="
     assert run(reader, f"{shown}{{..spec.replicas}}/{{..LLDAP_ADOPTION}}") == "2/Never"
 
@@ -133,7 +137,7 @@ def test_each_installer_installs_the_defaults_on_which_the_index_example_works(r
     assert reader.nodes.lldap.login("finn", "replace-this-password") == 200
 
 
-def test_production_page_keeps_accounts_through_deleted_namespace_and_creates_admin(reader):
+def test_safeguards_keep_accounts_after_restriction_upgrade_and_new_address(reader):
     follow_default_route(reader, reader.shell.folder)
     lldap = reader.nodes.lldap
     uuid = "kubectl -n people get lldapuser dana -o jsonpath={.status.uuid}"
@@ -142,13 +146,23 @@ def test_production_page_keeps_accounts_through_deleted_namespace_and_creates_ad
     assert log_in(lldap.lldap, "grace", reader.shell.typed).rights() == "admin"
     run(reader, "kubectl delete namespace people --timeout=60s")
     assert lldap.login("dana", PASSWORD) == 200
-    run(reader, "kubectl create namespace people")
+    run(reader, "for name in people team-a team-b; do kubectl create namespace $name; done")
     reader.go(README, start=CREATE_USER, stop=ONE_ADMIN_ROUTE)
     assert run(reader, uuid) == before
 
+    restrict_namespaces(reader, reader.shell.folder)
+    reader.go(MAINTENANCE, stop="## A new address")
+    with lldap.door() as new_address:
+        edit_settings(reader.shell.folder, LLDAP_URL=new_address)
+        reader.go(MAINTENANCE, start="## A new address")
+        assert f"can log in at {new_address}" in reader._output
+        run(reader, "kubectl -n people delete lldapuser dana --timeout=60s")
+    assert lldap.login("dana", PASSWORD) == 200
+
 
 def test_quickstart_uninstall_and_reinstall_pages_work_in_sequence(reader):
-    in_other_tests = ("run/production.md", "start.md")
+    in_other_tests = ("run/production.md", "run/settings.md", "run/maintenance.md", "start.md")
+    in_other_tests += ("run/install-options.md",)
     assert {DOCS / page for page in (*PAGES, *in_other_tests)} == ON_A_CLUSTER
     _, trouble, uninstall, _, *again = (DOCS / page for page in PAGES)
     run(reader, "kubectl create namespace auth")
@@ -158,7 +172,7 @@ def test_quickstart_uninstall_and_reinstall_pages_work_in_sequence(reader):
     reader.go(QUICK_START, start=ADD_PEOPLE)
     lldap, password = reader.nodes.lldap, run(reader, FIRST_PASSWORD)
     assert log_in(lldap.lldap, "alice", password).rights() == "admin"
-    follow_readme(reader)
+    try_the_plugin(reader)
     reader.go(trouble)
     run_what_sentences_name(reader)
     before = run(reader, WHAT_STAYS)
@@ -168,7 +182,7 @@ def test_quickstart_uninstall_and_reinstall_pages_work_in_sequence(reader):
     assert "lldap-operator" not in run(reader, WHAT_GOES)
     run(reader, "kubectl delete namespace lldap-operator people")
     install(reader, "Kustomize")
-    reader.go(INSTALL, start="## Some namespaces only")
+    reader.go(OPTIONS, start="### With Kustomize or Helm", stop="## The setup for one admin")
     for page in again:
         reader.go(page)
 
@@ -177,8 +191,8 @@ def test_quickstart_uninstall_and_reinstall_pages_work_in_sequence(reader):
 def test_helm_page_installs_and_uninstalls_two_releases(reader):
     install(reader, "Helm")
     make_family(reader.nodes.lldap.lldap, Argon2(permits=1))
-    follow_readme(reader)
-    reader.go(INSTALL, start="### Values", stop=SWITCH)
+    try_the_plugin(reader)
+    reader.go(OPTIONS, start="### Values", stop=SWITCH)
     left = run(reader, "kubectl -n lldap-operator get -o name secrets,deployments")
     assert left.split() == ["secret/lldap-operator"]
 
@@ -187,15 +201,15 @@ def test_helm_page_installs_and_uninstalls_two_releases(reader):
 def test_switching_from_kustomize_to_helm_keeps_objects_and_allows_upgrade(reader):
     install(reader, "Kustomize")
     make_family(reader.nodes.lldap.lldap, Argon2(permits=1))
-    follow_readme(reader)
+    try_the_plugin(reader)
     before = run(reader, OBJECTS), reader.nodes.lldap.directory()
     (values,) = (block for block in blocks(START) if block.file)
     (reader.shell.folder / values.file).write_text(values.text)
     if is_helm_3():
-        above_the_block = INSTALL.read_text().partition(SWITCH)[2].partition("```")[0]
+        above_the_block = OPTIONS.read_text().partition(SWITCH)[2].partition("```")[0]
         assert "With Helm 3, leave out `--force-conflicts`" in above_the_block
         reader.shell.replacements[" --force-conflicts"] = ""
-    reader.go(INSTALL, start=SWITCH, stop=GENERATED_PASSWORDS)
+    reader.go(OPTIONS, start=SWITCH, stop=GENERATED_PASSWORDS)
     run(reader, "kubectl lldap doctor")
     assert (run(reader, OBJECTS), reader.nodes.lldap.directory()) == before
 
@@ -229,7 +243,7 @@ def test_start_page_installation_recovers_from_deleted_namespaces_and_uninstalls
     reader.go(START, stop=ADOPT)
     assert "nothing is wrong" in run(reader, "kubectl lldap doctor")
     reader.go(START, start=BACK_OUT)
-    reader.go(INSTALL, start="### Uninstall", stop=SWITCH)
+    reader.go(OPTIONS, start="### Uninstall", stop=SWITCH)
     assert "lldap-operator" not in run(reader, WHAT_GOES)
     assert log_in(lldap.lldap, "alice", own_password("alice")).rights() == "admin"
 

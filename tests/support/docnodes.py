@@ -129,6 +129,8 @@ def _settings(api):
     data = variables_from_config_maps(api, container)
     wanted = {*ONE_ADMIN, "LLDAP_ADOPTION", "LLDAP_CLUSTER_ID"}
     wanted |= {"LLDAP_MASS_DELETION_SCOPE", "WATCH_NAMESPACES"}
+    if data["LLDAP_URL"].startswith("http://127.0.0.1:"):
+        wanted.add("LLDAP_URL")
     return {variable: data[variable] for variable in data.keys() & wanted}
 
 

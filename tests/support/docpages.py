@@ -172,7 +172,7 @@ def _anchor(title):
 
 def standby_edits():
     """Return the settings that the manual gives for a second replica, one per install method."""
-    return re.findall(r"\| `(replica[^`]+)` \|", (DOCS / "run/settings.md").read_text())
+    return re.findall(r"\| `(replica[^`]+)` \|", (DOCS / "run/install-options.md").read_text())
 
 
 def saved_file(page):

@@ -1,5 +1,5 @@
 # For one admin whose people go on using lldap's web UI: see docs/start.md. Set the image,
-# the cluster's id and lldap's addresses in an overlay, as docs/run/install.md shows.
+# the cluster's id and lldap's addresses in an overlay, as docs/run/install-options.md shows.
 # The chart's value `setup: one-admin` is the same for Helm.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization

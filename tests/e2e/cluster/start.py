@@ -22,9 +22,9 @@ from tests.docs.sections import (
     ADOPT,
     BACK_OUT,
     INSTALLERS,
-    ONE_ADMIN_ROUTE,
+    OPTIONS,
     QUICK_START,
-    README,
+    TRY_THE_PLUGIN,
     WITH_HELM,
 )
 from tests.e2e.cluster.installation import BASE_DN, IMAGE, NAME, Installation
@@ -109,7 +109,7 @@ class FirstSteps:
         return password
 
     def _follow_readme(self, reader, lldap):
-        reader.go(README, start=ONE_ADMIN_ROUTE)
+        reader.go(OPTIONS, **TRY_THE_PLUGIN)
         assert lldap.login("erik", self._stored("erik")), "erik cannot log in"
         wait(lambda: lldap.content()["erik"].groups == ["family"], "erik is back in his group")
         said = reader.type("kubectl lldap doctor")
