@@ -9,6 +9,8 @@ The operator does not publish its settings, so there are two ways to notice this
 
 - The plugin reads the settings from the ConfigMap. It compares the time of the ConfigMap's last
   change, which is in `metadata.managedFields`, with the times at which the containers started.
+  It therefore also warns after a new label or a change that was taken back. It can miss a setting
+  that was removed with another tool than the one that applied the file, such as `kubectl edit`.
 - A command in the operator's Pod has the same variables as that Pod's operator. It compares these
   variables with the values that a new Pod would get.
 """
