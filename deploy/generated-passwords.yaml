@@ -34,6 +34,7 @@ spec:
       && secret.metadata.?labels[?''app.kubernetes.io/managed-by''].orValue('''') == ''lldap-operator''))'
   - name: installer
     expression: authorizer.group('admissionregistration.k8s.io') .resource('validatingadmissionpolicybindings').check('patch').allowed()
+      || authorizer.group('rbac.authorization.k8s.io') .resource('clusterrolebindings').check('patch').allowed()
   validations:
   - expression: variables.own || variables.installer
     reason: Forbidden
@@ -66,12 +67,19 @@ rules:
   - create
   - patch
   - delete
+- apiGroups:
+  - lldap-operator.lukidoescode.com
+  resources:
+  - lldapusers
+  verbs:
+  - operate
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
   name: lldap-operator-generated-passwords
   labels:
+    lldap-operator.lukidoescode.com/all-namespaces: 'true'
     app.kubernetes.io/part-of: lldap-operator
 roleRef:
   apiGroup: rbac.authorization.k8s.io

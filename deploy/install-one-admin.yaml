@@ -32,6 +32,7 @@ spec:
       && secret.metadata.?labels[?''app.kubernetes.io/managed-by''].orValue('''') == ''lldap-operator''))'
   - name: installer
     expression: authorizer.group('admissionregistration.k8s.io') .resource('validatingadmissionpolicybindings').check('patch').allowed()
+      || authorizer.group('rbac.authorization.k8s.io') .resource('clusterrolebindings').check('patch').allowed()
   validations:
   - expression: variables.own || variables.installer
     reason: Forbidden
@@ -1683,6 +1684,56 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
+  name: lldap-operator-secret-writes
+  labels:
+    app.kubernetes.io/part-of: lldap-operator
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+    - apiGroups:
+      - ''
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      - UPDATE
+      - DELETE
+      resources:
+      - secrets
+      scope: Namespaced
+  matchConditions:
+  - name: is-by-an-operator
+    expression: request.userInfo.username.startsWith('system:serviceaccount:') && authorizer.group('lldap-operator.lukidoescode.com').resource('lldapusers')
+      .namespace(request.namespace).check('operate').allowed() && !authorizer.group('lldap-operator.lukidoescode.com').resource('lldapusers')
+      .namespace(request.namespace).check('*').allowed()
+  variables:
+  - name: own
+    expression: '[dyn(object), dyn(oldObject)].all(secret, secret == null || (secret.type == ''servicebinding.io/ldap''
+      && secret.metadata.?labels[?''app.kubernetes.io/managed-by''].orValue('''') == ''lldap-operator''))'
+  - name: installer
+    expression: authorizer.group('admissionregistration.k8s.io') .resource('validatingadmissionpolicybindings').check('patch').allowed()
+      || authorizer.group('rbac.authorization.k8s.io') .resource('clusterrolebindings').check('patch').allowed()
+  validations:
+  - expression: variables.own || variables.installer
+    reason: Forbidden
+    message: an lldap-operator writes and deletes only Secrets of type servicebinding.io/ldap with the
+      label app.kubernetes.io/managed-by=lldap-operator
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: lldap-operator-secret-writes
+  labels:
+    app.kubernetes.io/part-of: lldap-operator
+spec:
+  policyName: lldap-operator-secret-writes
+  validationActions:
+  - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
   name: lldap-operator-status
   labels:
     app.kubernetes.io/part-of: lldap-operator
@@ -2041,6 +2092,7 @@ kind: ClusterRoleBinding
 metadata:
   name: lldap-operator
   labels:
+    lldap-operator.lukidoescode.com/all-namespaces: 'true'
     app.kubernetes.io/part-of: lldap-operator
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -2087,10 +2139,26 @@ rules:
   - lldap-operator-built-in
   - lldap-operator-group-members
   - lldap-operator-instance-label
+  - lldap-operator-secret-writes
   - lldap-operator-status
   - lldap-operator-user-groups
   verbs:
   - get
+- apiGroups:
+  - lldap-operator.lukidoescode.com
+  resources:
+  - lldapusers
+  verbs:
+  - operate
+- apiGroups:
+  - rbac.authorization.k8s.io
+  resources:
+  - rolebindings
+  resourceNames:
+  - lldap-operator-watches
+  - lldap-operator-generated-passwords
+  verbs:
+  - list
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

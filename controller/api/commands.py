@@ -1,6 +1,7 @@
 """Builds the kubectl command lines that messages recommend, ready to paste into a shell."""
 
 import shlex
+from collections.abc import Iterable
 from typing import Final
 
 from controller.api.fields import Kind
@@ -103,3 +104,11 @@ def password_command(namespace: str, secret: str) -> str:
 def _annotate(namespace: str, name: str, annotation: str) -> str:
     words = "annotate", "--overwrite", "lldapuser", name, annotation
     return shlex.join(("kubectl", "-n", namespace, *words))
+
+
+def restrict_command(namespaces: Iterable[str]) -> str:
+    """Return the command that limits the permissions of the raw manifest to these namespaces."""
+    apply = "kubectl", "apply", "--server-side"
+    commands = [(*apply, "-n", each, "-f", "deploy/watched-namespace.yaml") for each in namespaces]
+    commands.append((*apply, "--force-conflicts", "-f", "deploy/some-namespaces.yaml"))
+    return f"`{' && '.join(map(shlex.join, commands))}`"

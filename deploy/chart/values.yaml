@@ -96,6 +96,11 @@ podDisruptionBudget:
   enabled: true
 
 serviceAccount:
+  # Set this to false to use an existing service account. No other workload should use that account,
+  # because it gets the operator's permissions, and may then write only generated Secrets.
+  create: true
+  # Required if create is false. If empty, it is the name of the release's other objects.
+  name: ""
   annotations: {}
 
 # Only the leader works, and the other replicas stand by. The default is 2, or 1 with setup:

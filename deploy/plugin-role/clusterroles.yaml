@@ -31,6 +31,9 @@ rules:
   - apiGroups: [authorization.k8s.io]
     resources: [subjectaccessreviews]
     verbs: [create]
+  - apiGroups: [rbac.authorization.k8s.io]
+    resources: [rolebindings]
+    verbs: [list]
 ---
 # Bind this one with a RoleBinding in the operator's namespace. The Secret holds the password of an
 # admin of lldap.

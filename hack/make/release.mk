@@ -9,7 +9,7 @@ CHECKSUMS = cd dist && sha256sum *.* > SHA256SUMS
 release: $(STAMP) ## build the wheel, image, raw manifests, chart, schemas, notes and checksums into dist/
 	rm -rf dist && mkdir dist
 	$(BIN)/python -m pip wheel --quiet --disable-pip-version-check --no-deps --no-build-isolation --wheel-dir dist .
-	cp deploy/install*.yaml deploy/generated-passwords.yaml dist
+	cp deploy/*.yaml dist
 	$(HELM) package deploy/chart --destination dist
 	$(BIN)/python -m controller.commands.generate --schemas dist
 	awk '/^## / && ++sections > 1 {exit} sections' CHANGELOG.md > dist/notes.md

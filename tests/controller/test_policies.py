@@ -41,7 +41,7 @@ def test_each_policy_has_a_binding_of_its_name_and_all_but_two_deny():
     found = documents()
     policies = {d["metadata"]["name"] for d in found if d["kind"] == "ValidatingAdmissionPolicy"}
     bindings = [d for d in found if d["kind"] == "ValidatingAdmissionPolicyBinding"]
-    assert len(policies) == 7
+    assert len(policies) == 8
     assert {b["spec"]["policyName"] for b in bindings} == policies
     assert all(b["metadata"]["name"] == b["spec"]["policyName"] for b in bindings)
     lenient = [
@@ -57,7 +57,11 @@ def test_each_policy_fails_closed_and_matches_the_expected_resources():
         if policy["kind"] == "ValidatingAdmissionPolicy":
             assert policy["spec"]["failurePolicy"] == "Fail"
             (rule,) = policy["spec"]["matchConstraints"]["resourceRules"]
-            assert rule["apiGroups"] == [GROUP]
+            is_for_secrets = rule["resources"] == ["secrets"]
+            assert rule["apiGroups"] == ["" if is_for_secrets else GROUP]
+            # A policy that chooses its requests by a permission stops applying without it.
+            # tests/deploy/test_secret_limit.py covers the only such policy.
+            assert ("authorizer" in str(policy["spec"].get("matchConditions"))) == is_for_secrets
             covered[policy["metadata"]["name"]] = set(rule["resources"])
     assert covered == {
         "lldap-operator-instance-label": plain,
@@ -65,6 +69,7 @@ def test_each_policy_fails_closed_and_matches_the_expected_resources():
         "lldap-operator-built-in-namespaces": {LLDAP_GROUP.plural},
         "lldap-operator-group-members": {LLDAP_GROUP.plural},
         "lldap-operator-remaining-login": {LLDAP_USER.plural},
+        "lldap-operator-secret-writes": {"secrets"},
         "lldap-operator-user-groups": {LLDAP_USER.plural},
         "lldap-operator-status": {f"{plural}/status" for plural in plain},
     }

@@ -2,6 +2,7 @@
 
 from dataclasses import replace
 
+from controller.api import GROUP, OPERATE_VERB
 from controller.commands.cluster.permissions import Permission, needed
 from controller.commands.doctor import POLICIES
 from controller.configuration.config import load
@@ -70,6 +71,11 @@ def asked(config, manifests):
     return {
         *map(_normalized, needed(config)),
         *policies,
+        Permission(OPERATE_VERB, GROUP, "lldapusers"),
+        *(
+            Permission("list", "rbac.authorization.k8s.io", "rolebindings", name=name)
+            for name in ("lldap-operator-watches", "lldap-operator-generated-passwords")
+        ),
         Permission("list", "", "pods", namespace=home),
         Permission("get", "apps", "deployments", namespace=home),
         *(Permission("get", "", "configmaps", namespace=home, name=name) for name in settings),

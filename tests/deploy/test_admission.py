@@ -39,6 +39,11 @@ RULES = {
         rule("", "secrets"),
         rule("admissionregistration.k8s.io", "validatingadmissionpolicybindings"),
     ],
+    "second-installer": [
+        rule(GROUP, "lldapusers", "operate"),
+        rule("", "secrets"),
+        rule("rbac.authorization.k8s.io", "clusterrolebindings"),
+    ],
     "group-editor": [rule(GROUP, "lldapgroups")],
     # The API server has built-in ClusterRoles for these two service accounts.
     "generic-garbage-collector": [],
@@ -127,7 +132,7 @@ def test_operator_may_not_write_secret_without_its_type_and_label(as_, kind, man
     assert_denied(operator.call("DELETE", path), "secrets")
 
 
-@pytest.mark.parametrize("who", ["admin", "gitops", "team-gitops", "installer"])
+@pytest.mark.parametrize("who", ["admin", "gitops", "team-gitops", "installer", "second-installer"])
 def test_admin_gitops_and_installer_accounts_may_write_any_secret(as_, who):
     path = create(as_[who], secret("Opaque", None))
     assert patch(as_[who], path, CHANGE).ok

@@ -143,6 +143,15 @@ def test_image_scheduling_label_and_extra_values_appear_in_pod_template():
     assert pod["spec"]["volumes"][-1:] == USUAL["extraVolumes"]
 
 
+@pytest.mark.parametrize("create", [True, False])
+def test_pod_and_all_bindings_use_the_named_service_account(create):
+    manifests = render(serviceAccount={"create": create, "name": "mine"})
+    made = [each["metadata"]["name"] for each in manifests if each["kind"] == "ServiceAccount"]
+    assert made == (["mine"] if create else [])
+    assert pod_of(manifests)["spec"]["serviceAccountName"] == "mine"
+    assert {each["subjects"][0]["name"] for each in manifests if "subjects" in each} == {"mine"}
+
+
 def test_null_values_render_like_their_empty_defaults():
     defaults = yaml.safe_load((CHART / "values.yaml").read_text())
     empty = {name: None for name, value in defaults.items() if not value}
@@ -180,6 +189,7 @@ def test_settings_are_rendered_as_strings_and_change_the_pod_template():
         ({"watchNamespace": ["people"]}, "watchNamespace"),
         ({"watchNamespaces": ["a,b"]}, "watchNamespaces"),
         ({"instance": "Team"}, "instance"),
+        ({"serviceAccount": {"create": False}}, "set serviceAccount.name"),
         ({"image": {"tag": 1.10}}, "image.tag"),
         ({"settings": {"WATCH_NAMESPACES": "a"}}, "remove settings.WATCH_NAMESPACES"),
         ({"settings": {"LLDAP_ADMIN_PASSWORD": "a"}}, "remove settings.LLDAP_ADMIN_PASSWORD"),

@@ -44,7 +44,9 @@ def test_generated_passwords_yaml_adds_only_the_components_rule_and_policy():
     component = DEPLOY / "components/generated-passwords"
     *policy, role, binding = added
     assert policy == documents(component / "policy.yaml")
-    assert role["rules"] == [yaml.safe_load((component / "right.yaml").read_text())[0]["value"]]
+    write, operate = role["rules"]
+    assert write == yaml.safe_load((component / "right.yaml").read_text())[0]["value"]
+    assert operate["verbs"] == ["operate"]
     assert binding["roleRef"]["name"] == role["metadata"]["name"]
     assert binding["subjects"] == one(installed, "ClusterRoleBinding", "lldap-operator")["subjects"]
     # The uninstall page deletes by this label.

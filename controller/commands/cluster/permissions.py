@@ -61,7 +61,7 @@ def needed(config: Config) -> Iterator[Permission]:
 
     The optional permissions to write Secrets are left out. See `needed_for_generated_secrets`.
     """
-    for namespace in _watched_namespaces(config):
+    for namespace in watched_namespaces(config):
         yield from _watching(namespace)
     virtual = config.lldap_virtual_group_namespace
     yield Permission("create", GROUP, LLDAP_GROUP.plural, namespace=virtual)
@@ -84,7 +84,8 @@ def needed(config: Config) -> Iterator[Permission]:
         yield Permission("create", "authorization.k8s.io", "subjectaccessreviews")
 
 
-def _watched_namespaces(config: Config) -> list[str]:
+def watched_namespaces(config: Config) -> list[str]:
+    """Return the namespaces that the operator watches. The name "" stands for all namespaces."""
     return sorted(Settings.of(config, "").namespaces or {""})
 
 
@@ -111,7 +112,7 @@ def needed_for_generated_secrets(
     also maintain them. Each watched namespace is checked on its own. If the operator watches all
     namespaces, only the cluster-wide permission is checked. Raises ApiFailure.
     """
-    for namespace in _watched_namespaces(config):
+    for namespace in watched_namespaces(config):
         if may_create_secrets(rest, namespace, operator):
             for verb in ("patch", "delete"):
                 yield Permission(verb, "", "secrets", namespace=namespace)
@@ -134,26 +135,33 @@ def is_allowed(
 
     If `operator` is None, check the identity that `rest` authenticates as instead.
     """
-    if operator is None:
-        return is_caller_allowed(rest, permission)
-    accounts = "system:serviceaccounts"
-    subject = {
-        "user": f"system:serviceaccount:{operator.namespace}:{operator.service_account}",
-        "groups": [accounts, f"{accounts}:{operator.namespace}", "system:authenticated"],
-    }
-    return _review(rest, "SubjectAccessReview", permission, subject)
+    return review_access(rest, permission, operator).get("allowed") is True
 
 
 def is_caller_allowed(rest: RestClient, permission: Permission) -> bool:
     """Return whether the caller's own Kubernetes user has the permission. Raises ApiFailure."""
-    return _review(rest, "SelfSubjectAccessReview", permission, {})
+    return is_allowed(rest, permission)
 
 
-def _review(rest: RestClient, kind: str, permission: Permission, subject: Object) -> bool:
-    spec = {**subject, "resourceAttributes": {k: v for k, v in asdict(permission).items() if v}}
+def review_access(
+    rest: RestClient, permission: Permission, operator: OperatorDeployment | None
+) -> Object:
+    """Send the access review for `is_allowed`, and return its status. Raises ApiFailure."""
+    kind = "SelfSubjectAccessReview"
+    spec: Object = {"resourceAttributes": {k: v for k, v in asdict(permission).items() if v}}
+    if operator is not None:
+        kind = "SubjectAccessReview"
+        accounts = "system:serviceaccounts"
+        spec["user"] = service_account_name(operator)
+        spec["groups"] = [accounts, f"{accounts}:{operator.namespace}", "system:authenticated"]
     body = {"apiVersion": _AUTHORIZATION, "kind": kind, "spec": spec}
-    answer = rest.post(f"/apis/{_AUTHORIZATION}/{kind.lower()}s", body)
-    return answer.get("status", {}).get("allowed") is True
+    status: Object = rest.post(f"/apis/{_AUTHORIZATION}/{kind.lower()}s", body).get("status", {})
+    return status
+
+
+def service_account_name(operator: OperatorDeployment) -> str:
+    """Return the Kubernetes username of the operator's service account."""
+    return f"system:serviceaccount:{operator.namespace}:{operator.service_account}"
 
 
 class DeletionPermissionsCheck:

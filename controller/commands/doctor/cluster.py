@@ -11,6 +11,7 @@ from controller.commands.cluster.connections import is_forbidden
 from controller.commands.cluster.permissions import is_allowed, needed, needed_for_generated_secrets
 from controller.commands.doctor.findings import DoctorFindings
 from controller.commands.doctor.objects import ObjectChecks
+from controller.commands.doctor.rights import RightsChecks
 from controller.commands.servers import Servers
 from informers import ApiFailure, Object, StatusError, StatusKind
 from lldap import Directory
@@ -19,6 +20,7 @@ POLICIES = (
     "lldap-operator-built-in",
     "lldap-operator-group-members",
     "lldap-operator-instance-label",
+    "lldap-operator-secret-writes",
     "lldap-operator-status",
     "lldap-operator-user-groups",
 )
@@ -57,10 +59,13 @@ class ClusterChecks:
         name = asked.get("status", {}).get("userInfo", {}).get("username", "")
         # Show the caller's Kubernetes username, because the checks below run as that user.
         self._findings.ok("API server", f"{version}, asked as {name}")
+        rights = RightsChecks(self._servers, name, self._findings)
         checks: dict[str, Callable[[str], None]] = {
             **{kind.crd_name: partial(self._definition, kind) for kind in KINDS},
             **dict.fromkeys(POLICIES, self._policy),
             "rights in Kubernetes": self._permissions,
+            "limit on Secrets": rights.check_limit_on_secrets,
+            "rights in unwatched namespaces": rights.check_unwatched_namespaces,
             f"namespace {self._config.lldap_virtual_group_namespace}": self._namespace,
             "objects": ObjectChecks(self._servers, self._directory, self._findings).run,
         }

@@ -17,6 +17,7 @@ from controller.commands.generate.deploycopies import (
     argocd_patch,
     chart_files,
     runbook_url_component,
+    secrets_policy,
 )
 from controller.commands.generate.limits import limits_page
 from controller.commands.generate.pages import (
@@ -46,6 +47,7 @@ def generated() -> dict[str, str]:
         f"deploy/crds/{name}.yaml": f"# {NOTE} from controller/api.\n{_yaml(crd)}"
         for name, crd in crds.items()
     } | {f"docs/reference/{name}.md": f"<!-- {NOTE}. -->\n\n{page}" for name, page in pages.items()}
+    texts |= secrets_policy(ROOT)
     copies = chart_files(ROOT, texts) | argocd_patch(ROOT) | runbook_url_component(ROOT)
     return texts | copies | raw_manifest(ROOT, texts)
 

@@ -6,6 +6,7 @@ from typing import Final
 
 import yaml
 
+from controller.api import GROUP, LLDAP_USER, OPERATE_VERB
 from controller.configuration.values import Adoption
 from informers import Object
 
@@ -116,7 +117,10 @@ def _allow_secrets(deploy: Path, manifest: str) -> str:
     binding = own["ClusterRoleBinding"]
     name = "lldap-operator-generated-passwords"
     role["metadata"]["name"] = binding["metadata"]["name"] = binding["roleRef"]["name"] = name
-    role["rules"] = [rule]
+    # The policy applies to accounts with the verb `operate`. Grant the verb together with the
+    # permission, so that the limit also holds beside the install.yaml of an earlier release.
+    operate = {"apiGroups": [GROUP], "resources": [LLDAP_USER.plural], "verbs": [OPERATE_VERB]}
+    role["rules"] = [rule, operate]
     return _dump(*policy, role, binding)
 
 

@@ -7,6 +7,11 @@ Service appends -metrics. A hash keeps the shortened names distinct. */}}
 {{- .Values.fullnameOverride | default $name -}}
 {{- end }}
 
+{{/* Returns the name of the operator's service account. */}}
+{{- define "lldap-operator.serviceAccount" -}}
+{{- .Values.serviceAccount.name | default (include "lldap-operator.fullname" .) -}}
+{{- end }}
+
 {{/* Fills unset values with the defaults of .Values.setup. Call this before reading such a value. */}}
 {{- define "lldap-operator.applySetup" -}}
 {{- with .Values.setup -}}
@@ -74,7 +79,7 @@ and namespace. CHANGES are merged into the object.
   {{- $_ := set $object.metadata "namespace" $root.Release.Namespace -}}
 {{- end -}}
 {{- range $object.subjects -}}
-  {{- $_ := mergeOverwrite . (dict "name" $name "namespace" $root.Release.Namespace) -}}
+  {{- $_ := mergeOverwrite . (dict "name" (include "lldap-operator.serviceAccount" $root) "namespace" $root.Release.Namespace) -}}
 {{- end -}}
 {{- include "lldap-operator.document" (list $root (mergeOverwrite $object (last . | deepCopy))) -}}
 {{- end }}

@@ -25,7 +25,7 @@ spec:
       labels: {{- merge (include "lldap-operator.labels" . | fromYaml) (.Values.podLabels | default dict) | toYaml | nindent 8 }}
       annotations: {{- merge $checksum (.Values.podAnnotations | default dict) $raw.template.metadata.annotations | toYaml | nindent 8 }}
     spec:
-      serviceAccountName: {{ $name | quote }}
+      serviceAccountName: {{ include "lldap-operator.serviceAccount" . | quote }}
       {{- pick $raw.template.spec "automountServiceAccountToken" "enableServiceLinks" "terminationGracePeriodSeconds" | toYaml | nindent 6 }}
       securityContext: {{- toYaml .Values.podSecurityContext | nindent 8 }}
       {{- range $field := list "imagePullSecrets" "nodeSelector" "tolerations" "affinity" "priorityClassName" }}

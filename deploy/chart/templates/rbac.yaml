@@ -2,9 +2,14 @@
 {{- $name := include "lldap-operator.fullname" . }}
 {{- $builtIn := .Values.virtualGroupNamespace | default .Release.Namespace }}
 
-{{- $account := dict }}
-{{- with .Values.serviceAccount.annotations }}{{ $account = dict "annotations" . }}{{ end }}
-{{- include "lldap-operator.ownFile" (list . "operator/serviceaccount.yaml" (dict "metadata" $account)) }}
+{{- /* `helm upgrade --reuse-values` from an earlier release leaves serviceAccount.create unset. */}}
+{{- if ne (toString .Values.serviceAccount.create) "false" }}
+  {{- $account := dict "name" (include "lldap-operator.serviceAccount" .) }}
+  {{- with .Values.serviceAccount.annotations }}{{ $_ := set $account "annotations" . }}{{ end }}
+  {{- include "lldap-operator.ownFile" (list . "operator/serviceaccount.yaml" (dict "metadata" $account)) }}
+{{- else if not .Values.serviceAccount.name }}
+  {{- fail "set serviceAccount.name to an existing service account, or leave serviceAccount.create true" }}
+{{- end }}
 
 {{- $role := include "lldap-operator.file" (list . "operator/role.yaml") | fromYaml }}
 {{- /* Allow creating LldapGroups in the ClusterRole, because a Role in the namespace of the built-in
@@ -29,9 +34,11 @@ groups would be lost if that namespace is deleted. */}}
 {{- end }}
 {{- include "lldap-operator.own" (list . $watches dict) }}
 {{- if .Values.watchNamespaces }}
+  {{- $binding := include "lldap-operator.file" (list . "operator/clusterrolebinding.yaml") | fromYaml }}
+  {{- $_ := unset $binding.metadata "labels" }}
   {{- range append .Values.watchNamespaces $builtIn | uniq }}
     {{- $there := dict "kind" "RoleBinding" "metadata" (dict "name" (printf "%s-watches" $name) "namespace" .) }}
-    {{- include "lldap-operator.ownFile" (list $ "operator/clusterrolebinding.yaml" $there) }}
+    {{- include "lldap-operator.own" (list $ $binding $there) }}
   {{- end }}
 {{- else }}
   {{- include "lldap-operator.ownFile" (list . "operator/clusterrolebinding.yaml" dict) }}

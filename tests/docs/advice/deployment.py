@@ -6,7 +6,7 @@ No kubelet runs, so the test shell simulates `kubectl logs` and `kubectl exec`.
 import os
 import re
 import shutil
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 
 import yaml
 
@@ -47,7 +47,7 @@ def connected(admin, plane):
     shutil.copy(plane.write_kubeconfig(plane.admin), admin.kubeconfig)
     folder = admin.kubeconfig.parent
     environ = {"KUBECONFIG": str(admin.kubeconfig), "PATH": os.environ["PATH"], "HOME": str(folder)}
-    with LldapServer(admin.bed.lldap) as lldap, plane.api() as admin.api:
+    with LldapServer(admin.bed.lldap) as lldap, plane.api() as admin.api, ExitStack() as admin.undo:
         admin.flags = {"operator_namespace": HOME, "lldap_url": lldap.url}
         admin.flags["lldap_admin_username"] = "admin"
         admin.new_servers = lambda flags: Servers(flags | admin.flags, environ, admin.bed.clock)
@@ -93,6 +93,25 @@ def paste_setting(admin):
     name, value = re.search(r'`(LLDAP_CLUSTER_ID): "(.*?)"`', admin.said).groups()
     path = f"/api/v1/namespaces/{HOME}/configmaps/{HOME}-config"
     assert admin.api.call("PATCH", path, {"data": {name: value}}, content_type=MERGE).ok
+
+
+def watch_only_people(admin):
+    """Set WATCH_NAMESPACES. After the test, remove it and lift any restriction of the bindings."""
+    path = f"/api/v1/namespaces/{HOME}/configmaps/{HOME}-config"
+
+    def watch(namespaces):
+        body = {"data": {"WATCH_NAMESPACES": namespaces}}
+        assert admin.api.call("PATCH", path, body, content_type=MERGE).ok
+
+    def lift():
+        watch(None)
+        admin.type("kubectl delete -f deploy/some-namespaces.yaml")
+        bind = "kubectl apply --server-side -f deploy/operator/clusterrolebinding.yaml"
+        wait_until(lambda: admin.type(bind)[0] == 0, "the restriction is lifted")
+
+    admin.type("kubectl create namespace people")
+    watch("people")
+    admin.undo.callback(lift)
 
 
 def may_create_secrets(admin):

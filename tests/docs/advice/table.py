@@ -458,6 +458,8 @@ REPAIRS_OF_THE_DEPLOYMENT = [
     Row("cluster/installers _place rollout", [*IN_BIN, deployment.replicas(1, 1)],
         output("purge --user bob --dry-run"), "is another cluster", deployment.is_restarted,
         first=[deployment.paste_setting]),
+    Row("doctor/rights _how_to_withdraw restrict", [deployment.watch_only_people], doctor,
+        "lets the operator get secrets in all namespaces", shows("some-namespaces")),
     Row("api/passwordsecret module apply",
         [deployment.remove_secrets_permission, forbid_secrets, FAY], status("fay"),
         "lack the permission", is_ready("fay"), ["fay"], then=[deployment.copy_secrets_permission]),

@@ -27,6 +27,17 @@ rules:
       - lldap-operator-built-in
       - lldap-operator-group-members
       - lldap-operator-instance-label
+      - lldap-operator-secret-writes
       - lldap-operator-status
       - lldap-operator-user-groups
     verbs: [get]
+  # `operate` allows no request. The policies that limit writes of Secrets recognise an operator by
+  # it. It is granted here because this role stays bound cluster-wide in every installation.
+  - apiGroups: [lldap-operator.lukidoescode.com]
+    resources: [lldapusers]
+    verbs: [operate]
+  # `doctor` reports these RoleBindings if they remain in a namespace that is no longer watched.
+  - apiGroups: [rbac.authorization.k8s.io]
+    resources: [rolebindings]
+    resourceNames: [lldap-operator-watches, lldap-operator-generated-passwords]
+    verbs: [list]

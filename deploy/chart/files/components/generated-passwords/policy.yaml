@@ -17,8 +17,9 @@ spec:
         resources: [secrets]
         scope: Namespaced
   matchConditions:
-    # Match a service account of any name whose role explicitly lists the verb `operate`. Admins,
-    # Argo CD and Flux have that verb through a wildcard, and do not match.
+    # Match a service account of any name whose role explicitly lists the verb `operate`. An operator
+    # has that verb in all namespaces, also in those that it does not watch. Admins, Argo CD and
+    # Flux have it through a wildcard, and do not match.
     - name: is-by-an-operator
       expression: >-
         request.userInfo.username.startsWith('system:serviceaccount:') &&
@@ -32,12 +33,14 @@ spec:
         [dyn(object), dyn(oldObject)].all(secret, secret == null ||
         (secret.type == 'servicebinding.io/ldap' &&
         secret.metadata.?labels[?'app.kubernetes.io/managed-by'].orValue('') == 'lldap-operator'))
-    # Exempt callers that could switch this policy off anyway. A tool that installs the operator may
-    # have `operate` too, because RBAC lets it grant only permissions that it holds.
+    # Exempt a tool that installs the operator or this policy. Such a tool may have `operate` too,
+    # because RBAC lets it grant only permissions that it holds.
     - name: installer
       expression: >-
         authorizer.group('admissionregistration.k8s.io')
-        .resource('validatingadmissionpolicybindings').check('patch').allowed()
+        .resource('validatingadmissionpolicybindings').check('patch').allowed() ||
+        authorizer.group('rbac.authorization.k8s.io')
+        .resource('clusterrolebindings').check('patch').allowed()
   validations:
     - expression: variables.own || variables.installer
       reason: Forbidden
