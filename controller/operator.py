@@ -132,6 +132,7 @@ class Operator:
         self._login = OwnLogin(
             deps.session, events=deps.events, admin_group=self._admin_group, clock=deps.clock
         )
+        deps.metrics.relies_on_earlier_login.set_function(self._login.relies_on_earlier_login)
         connection = self._connect(client, server_key)
         self.gate = Gate(
             connection.probe,

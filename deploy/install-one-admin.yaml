@@ -351,6 +351,8 @@ spec:
       type: integer
       jsonPath: .status.memberCount
       priority: 1
+    selectableFields:
+    - jsonPath: .spec.displayName
     schema:
       openAPIV3Schema:
         description: A group in lldap. Users join it by their spec.groups, or by an LldapMembership.
@@ -912,6 +914,8 @@ spec:
       type: string
       jsonPath: .spec.groups
       priority: 1
+    selectableFields:
+    - jsonPath: .spec.username
     schema:
       openAPIV3Schema:
         description: An account in lldap, for a person or as the service account of an application.

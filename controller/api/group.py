@@ -176,4 +176,5 @@ LLDAP_GROUP: Final = Kind(
         Column(name="GroupId", path=".status.groupId", type="integer"),
         last=(Column(name="Members", path=".status.memberCount", type="integer", priority=1),),
     ),
+    selectable=(".spec.displayName",),
 )

@@ -478,4 +478,5 @@ LLDAP_USER: Final = Kind(
             Column(name="Groups", path=".spec.groups", priority=1),
         ),
     ),
+    selectable=(".spec.username",),
 )

@@ -31,7 +31,7 @@ class OwnLogin:
     """Logs the operator in again, with a back-off while lldap refuses its credentials.
 
     `admin_group` returns the LldapGroup of lldap_admin, which gets the events, or None if that
-    object does not exist. Only the gate's thread may call the methods.
+    object does not exist. Only the gate's thread may call `renew` and `step`.
     """
 
     def __init__(
@@ -51,6 +51,10 @@ class OwnLogin:
         # The earliest time at which `step` repeats a failed attempt, even with new credentials.
         self._next_attempt_at = 0.0
         self._has_warned = False
+
+    def relies_on_earlier_login(self) -> bool:
+        """Return whether logins fail while an earlier token still works. Any thread may call it."""
+        return self._session.relies_on_old_token()
 
     def renew(self) -> None:
         """Log in again, or raise the last refusal if the back-off has not ended yet.
@@ -114,7 +118,8 @@ class OwnLogin:
             )
         message = (
             f"{cause}. The operator goes on with its earlier login, which ends within a day, or "
-            "when the operator restarts or another replica takes over"
+            "when the operator restarts, another replica takes over, or a person logs out of "
+            "lldap's web UI with the operator's account"
         )
         if group := self._admin_group():
             self._events.warning(group, EventReason.LOGIN_REFUSED, message)

@@ -175,6 +175,11 @@ class Metrics:
             "does not answer or refuses its login. A standby replica does not call lldap and "
             "always reports 1, so look at the leader.",
         )
+        self.relies_on_earlier_login = families.gauge(
+            "lldap_operator_relies_on_earlier_login",
+            "1 while the operator cannot log in with the password in its Secret, and goes on with "
+            "the token of an earlier login. That token lasts for at most a day.",
+        )
         self.mirror_age = families.gauge(
             "lldap_operator_mirror_age_seconds",
             "Age of the operator's cache of lldap: seconds since it last read all of lldap.",

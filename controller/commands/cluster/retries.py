@@ -14,8 +14,11 @@ from informers.errors import status_error
 from informers.transport import NO_HEADERS, BeforeSend, Query, RawResponse, RawStream, Transport
 
 MAX_RETRIES: Final = 5
-MAX_WAIT_SECONDS: Final = 30.0
-"""The limit for the sum of all pauses of one request."""
+MAX_WAIT_SECONDS: Final = 64.0
+"""The limit for the sum of all pauses of one request.
+
+It allows two of the longest pauses that API Priority and Fairness asks for, which are 32 seconds.
+"""
 DEFAULT_PAUSE_SECONDS: Final = 1.0
 """The pause after HTTP 429 without a Retry-After header."""
 

@@ -101,7 +101,20 @@ def test_mistyped_password_is_reported_within_seconds_without_quoting_it(tmp_pat
     about, kind, reason, note = site.bed.events.seen[-1]
     assert (about, kind, reason) == ("LldapGroup default--lldap-admin", "Warning", "LoginRefused")
     assert "refuses the password of kubernetes" in note
+    assert "logs out of lldap's web UI" in note
     assert TYPO not in note
+
+
+@pytest.mark.parametrize("in_file", ["", TYPO])
+def test_gauge_is_1_only_while_operator_relies_on_its_earlier_login(tmp_path, in_file):
+    site = Site(tmp_path)
+
+    def gauge_with(password):
+        site.change(NEW, password)
+        site.bed.run(10)
+        return site.bed.metrics.registry.get_sample_value("lldap_operator_relies_on_earlier_login")
+
+    assert [gauge_with(each) for each in (NEW, in_file, NEW)] == [0, 1, 0]
 
 
 @with_both_setups

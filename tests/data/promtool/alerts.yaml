@@ -135,6 +135,15 @@ tests:
       - eval_time: 16m
         expr: 'ALERTS{alertname="LldapOperatorLoginsFail", alertstate="firing"}'
         exp_samples: [{labels: 'ALERTS{alertname="LldapOperatorLoginsFail", alertstate="firing", severity="warning", namespace="o", pod="a"}', value: 1}]
+  - name: an empty password file
+    interval: 1m
+    input_series:
+      - {series: 'lldap_operator_relies_on_earlier_login{namespace="o", pod="a"}', values: 0x10 1x30}
+    promql_expr_test:
+      - {eval_time: 14m, expr: 'ALERTS{alertname="LldapOperatorLoginsFail", alertstate="firing"}', exp_samples: []}
+      - eval_time: 17m
+        expr: 'ALERTS{alertname="LldapOperatorLoginsFail", alertstate="firing"}'
+        exp_samples: [{labels: 'ALERTS{alertname="LldapOperatorLoginsFail", alertstate="firing", severity="warning", namespace="o", pod="a"}', value: 1}]
   - name: a server of another version
     interval: 1m
     input_series:

@@ -54,6 +54,8 @@ spec:
       type: integer
       jsonPath: .status.memberCount
       priority: 1
+    selectableFields:
+    - jsonPath: .spec.displayName
     schema:
       openAPIV3Schema:
         description: A group in lldap. Users join it by their spec.groups, or by an LldapMembership.

@@ -65,6 +65,8 @@ spec:
       type: string
       jsonPath: .spec.groups
       priority: 1
+    selectableFields:
+    - jsonPath: .spec.username
     schema:
       openAPIV3Schema:
         description: An account in lldap, for a person or as the service account of an application.

@@ -52,7 +52,7 @@ DATED = refusal(429, "Mon, 05 Jan 2026 10:00:07 GMT", Date="Mon, 05 Jan 2026 10:
         pytest.param([refusal(429)], 200, [1], id="no header"),
         pytest.param([refusal(429, "soon")], 200, [1], id="an invalid header"),
         pytest.param([refusal(429, 0)] * 6, 429, [0] * 5, id="too many refusals"),
-        pytest.param([refusal(429, 15)] * 3, 429, [15, 15], id="too long in all"),
+        pytest.param([refusal(429, 32)] * 3, 429, [32, 32], id="too long in all"),
         pytest.param([refusal(429, 3600)], 429, [], id="too long at once"),
     ],
 )

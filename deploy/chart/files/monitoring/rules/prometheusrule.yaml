@@ -86,12 +86,14 @@ spec:
             description: Ordinary refusals, such as a name that is taken, do not count.
             runbook: docs/run/runbooks/LldapOperatorLldapErrors.md
         - alert: LldapOperatorLoginsFail
-          expr: sum by (namespace, pod) (increase(lldap_operator_lldap_logins_total{outcome="LoginRefused"}[10m])) > 3
+          expr: >-
+            sum by (namespace, pod) (increase(lldap_operator_lldap_logins_total{outcome="LoginRefused"}[10m])) > 3
+            or max by (namespace, pod) (min_over_time(lldap_operator_relies_on_earlier_login[5m])) == 1
           labels:
             severity: warning
           annotations:
-            summary: lldap refuses the operator's login.
-            description: "{{ $value | humanize }} refused logins in ten minutes."
+            summary: The operator cannot log in to lldap.
+            description: Correct its password before you restart it. An earlier login lasts for at most a day.
             runbook: docs/run/runbooks/LldapOperatorLoginsFail.md
         - alert: LldapOperatorPasswordsFail
           expr: sum by (namespace, pod) (increase(lldap_operator_password_registrations_total{outcome!="ok"}[15m])) > 3
