@@ -109,6 +109,6 @@ def _annotate(namespace: str, name: str, annotation: str) -> str:
 def restrict_command(namespaces: Iterable[str]) -> str:
     """Return the command that limits the permissions of the raw manifest to these namespaces."""
     apply = "kubectl", "apply", "--server-side"
-    commands = [(*apply, "-n", each, "-f", "deploy/watched-namespace.yaml") for each in namespaces]
-    commands.append((*apply, "--force-conflicts", "-f", "deploy/some-namespaces.yaml"))
+    commands = [[*apply, "-n", each, "-f", "deploy/watched-namespace.yaml"] for each in namespaces]
+    commands.append([*apply, "--force-conflicts", "-f", "deploy/some-namespaces.yaml"])
     return f"`{' && '.join(map(shlex.join, commands))}`"

@@ -26,7 +26,7 @@ _SHIPPED_CLUSTER_BINDINGS: Final = (
 _SHIPPED_ROLE_BINDINGS: Final = ("lldap-operator-watches", "lldap-operator-generated-passwords")
 _ROLE_BINDINGS: Final = "/apis/rbac.authorization.k8s.io/v1/rolebindings"
 _ALLOWED_BY: Final = re.compile(r'allowed by (\w*RoleBinding) "([^"/]+)')
-_PAGE: Final = "docs/run/install.md#some-namespaces-only"
+_PAGE: Final = "docs/run/install-options.md#some-namespaces-only"
 
 
 class RightsChecks:
@@ -124,8 +124,8 @@ class RightsChecks:
         if binding not in _SHIPPED_CLUSTER_BINDINGS or self._account != _SHIPPED_ACCOUNT:
             return f"replace that grant with a RoleBinding in each watched namespace: see {_PAGE}"
         return (
-            f"with the raw manifest, run {restrict_command(self._watched)} in a checkout of this "
-            f"release. With Kustomize or Helm, see {_PAGE}"
+            f"in a checkout of this release, run {restrict_command(self._watched)}. "
+            "With Kustomize, also use the base deploy/operator-namespaced"
         )
 
 
