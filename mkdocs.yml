@@ -99,6 +99,7 @@ nav:
           - Backup and restore: run/backup.md
           - Maintenance of lldap: run/maintenance.md
           - Upgrade: run/upgrade.md
+          - Older versions and rollbacks: run/older-versions.md
           - Uninstall: run/uninstall.md
           - Performance: performance.md
           - Security: security.md

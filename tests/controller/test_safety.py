@@ -1,10 +1,7 @@
 """Tests that hostile values in any field of a tenant's objects do not affect other tenants.
 
-docs/reference/tenant-safety.md lists the fields, and tests/support/hostile.py has the values.
+docs/reference/tenant-safety.md makes that promise, and tests/support/hostile.py has the values.
 """
-
-import re
-from pathlib import Path
 
 import pytest
 
@@ -31,7 +28,6 @@ from tests.support.hostile import (
 )
 from tests.support.samples import sample
 
-PAGE = Path(__file__).parents[2] / "docs/reference/tenant-safety.md"
 NAMESPACES = (TENANT, VICTIMS, VIRTUAL)
 # Each pair is an adoption setting and whether the tenant forges statuses. Without forging, Never
 # allows nothing that IfUnprivileged does not, so Never is tested only with forged statuses.
@@ -43,24 +39,8 @@ WAYS = (
 KIND = {kind.kind: kind for kind in KINDS}
 
 
-def listed():
-    """Return the fields that the tenant safety page lists, grouped by heading."""
-    found = {}
-    heading = ""
-    for line in PAGE.read_text(encoding="utf-8").splitlines():
-        if line.startswith("## "):
-            heading = line.removeprefix("## ")
-        elif line.startswith("| `"):
-            found.setdefault(heading, []).extend(re.findall(r"`([^`]+)`", line.split(" | ")[0]))
-    return found
-
-
 @pytest.mark.parametrize("kind", KINDS, ids=repr)
-def test_every_field_is_on_tenant_safety_page_and_has_hostile_test_values(kind):
-    page, there = listed(), list(fields(kind))
-    named = page[kind.kind] + [field for field in page["Every kind"] if field in there]
-    assert sorted(named) == sorted(there), "add a row to docs/reference/tenant-safety.md"
-    assert set(page["Every kind"]) <= {field for each in KINDS for field in fields(each)}
+def test_every_field_has_hostile_test_values(kind):
     assert set(ATTEMPTS[kind.kind]) == set(fields(kind)), "add a row to tests/support/hostile.py"
     assert all(ATTEMPTS[kind.kind].values())
 

@@ -5,6 +5,7 @@ checked only once.
 """
 
 import itertools
+import shlex
 from contextlib import contextmanager
 
 import pytest
@@ -12,7 +13,8 @@ import pytest
 from tests.compat.released.commits import COMMITS, NO_HISTORY, unpack
 from tests.deploy.permissionstates import PermissionStates, policies_in, state_of
 from tests.support.cluster import documents, new_cluster
-from tests.support.envtest import MERGE, Api
+from tests.support.docpages import DOCS, blocks
+from tests.support.envtest import MERGE, Api, wait_until
 from tests.support.helm import render
 from tests.support.kustomize import DEPLOY, build, overlay
 
@@ -92,14 +94,24 @@ def affected(old):
     )
 
 
-def test_new_generated_passwords_yaml_alone_repairs_a_restricted_operator_of_0_9(plane, old):
+def test_upgrade_page_detects_and_repairs_a_restricted_operator_of_0_9(plane, old):
+    check, repair = (
+        shlex.split(block.text.replace("\\\n", "").replace("deploy/", f"{DEPLOY}/"))[1:]
+        for block in blocks(DOCS / "run/upgrade.md")
+        if "test_secret_limit.py" in block.not_run
+    )
     with acting_as(plane, OPERATOR) as operator:
         plane.states.enter(affected(old))
+        assert "created (server dry run)" in plane.kubectl(*check).stdout
         assert ordinary_writes(operator) == [
             f"{e} in default" for e in ("create", "patch", "delete")
         ]
-        plane.states.enter(affected(old) | raw(DEPLOY / "generated-passwords.yaml"))
-        assert (ordinary_writes(operator), may_generate(operator, WATCHED)) == ([], True)
+        plane.kubectl(*repair)
+        wait_until(lambda: not ordinary_writes(operator), "the limit is in force")
+        assert "forbidden" in plane.kubectl(*check, check=False).stderr
+        assert may_generate(operator, WATCHED)
+    # Tell `states` about the objects that kubectl has changed.
+    plane.states.enter(affected(old) | raw(DEPLOY / "generated-passwords.yaml"))
 
 
 def test_operator_writes_no_ordinary_secret_after_any_order_of_steps(plane, old, tmp_path_factory):

@@ -14,6 +14,7 @@ from sandbox.lldap.server import Lldap
 from tests.support.bed import ADMIN_PASSWORD
 from tests.support.cluster import new_cluster
 from tests.support.commandline import run_cli
+from tests.support.docpages import DOCS, blocks
 from tests.support.envtest import wait_until
 from tests.support.kustomize import DEPLOY, ROOT
 
@@ -44,6 +45,13 @@ def findings_in_pod(plane, subject):
     return "".join(re.findall(rf"(?m)^\w+ +{subject}: .*\n(?: .*\n)*", said))
 
 
+def run_in_shell(plane, commands, folder):
+    environ = {"KUBECONFIG": str(plane.write_kubeconfig(plane.admin))}
+    environ |= {"PATH": os.environ["PATH"], "HOME": str(plane.folder)}
+    shell = ["/bin/sh", "-ec", commands]
+    subprocess.run(shell, cwd=folder, env=environ, check=True, capture_output=True)
+
+
 def may(plane, verb, namespace):
     asked = ("auth", "can-i", verb, "secrets", AS_OPERATOR, f"--namespace={namespace}")
     return plane.kubectl(*asked, check=False).stdout.startswith("yes")
@@ -62,10 +70,7 @@ def plane():
         cluster.operators_kubeconfig = cluster.write_kubeconfig(cluster.account(HOME, HOME))
         found = findings_in_pod(cluster, UNWATCHED)
         assert found.startswith(f"ACTION  {UNWATCHED}: ClusterRoleBinding lldap-operator lets")
-        environ = {"KUBECONFIG": str(cluster.write_kubeconfig(cluster.admin))}
-        environ |= {"PATH": os.environ["PATH"], "HOME": str(cluster.folder)}
-        command = ["/bin/sh", "-c", found.split("`")[1]]
-        subprocess.run(command, cwd=ROOT, env=environ, check=True, capture_output=True)
+        run_in_shell(cluster, found.split("`")[1], ROOT)
         widen = (
             *APPLY,
             "--dry-run=server",
@@ -84,6 +89,17 @@ def test_restriction_survives_applying_a_manifest_again(plane, manifest):
     verb = "get" if manifest == INSTALL else "create"
     assert (may(plane, verb, "people"), may(plane, verb, "default")) == (True, False)
     assert findings_in_pod(plane, UNWATCHED).startswith("ok")
+
+
+def test_upgrade_page_copies_settings_of_the_manifest_into_the_users_config_map(plane, tmp_path):
+    (block,) = (e for e in blocks(DOCS / "run/upgrade.md") if "test_some_namespaces" in e.not_run)
+    run_in_shell(plane, block.text, tmp_path)
+    shipped, own = (
+        plane.kubectl(f"-n={HOME}", "get", "configmap", f"{HOME}-{end}", "-o=jsonpath={.data}")
+        for end in ("config", "settings")
+    )
+    assert "LLDAP_URL" in own.stdout
+    assert own.stdout == shipped.stdout
 
 
 def test_doctor_in_pod_reports_role_binding_in_namespace_that_is_no_longer_watched(plane):

@@ -36,6 +36,7 @@ ON_A_CLUSTER = {
         "run/production.md",
         "run/troubleshooting.md",
         "run/upgrade.md",
+        "run/older-versions.md",
         "run/uninstall.md",
         "guides/tenants.md",
     )

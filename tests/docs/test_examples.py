@@ -23,6 +23,7 @@ FOLDER = DOCS / "examples"
 # test_plan_repositories.py runs github/, and `make cluster-test` runs sqlite/.
 FOLDERS = {
     "kyverno",
+    "tenants",
     "attributes",
     "hook-operator",
     "gitops",

@@ -10,7 +10,7 @@ from tests.support.envtest import Key, manifest, wait_until
 pytestmark = [pytest.mark.slow, pytest.mark.envtest]
 
 FILES = {block.file: block.text for block in blocks(DOCS / "guides/tenants.md") if block.file}
-POLICY = FILES["name-prefixes.yaml"]
+POLICY = (DOCS / "examples/tenants/name-prefixes.yaml").read_text()
 KINDS = pytest.mark.parametrize("kind", [LLDAP_USER, LLDAP_GROUP], ids=lambda kind: kind.kind)
 # These objects have no prefix, and are created before the policy.
 OLDER = ("older", "deleted")
@@ -68,6 +68,7 @@ def api(cluster):
         ("team", "team.wiki", True),
         ("team", "team-a.wiki", False),
         ("team", "TEAM-A.wiki", False),
+        ("team", "team.svc-wiki", True),
         ("people", "dana", True),
         ("lldap-operator", "ada", True),
     ],

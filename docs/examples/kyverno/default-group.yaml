@@ -1,5 +1,13 @@
 # Every LldapUser in the namespace `people` becomes a member of the group `everybody`, whose
-# LldapGroup is in that namespace too. Needs Kyverno 1.19.
+# LldapGroup is in that namespace too. Kyverno 1.17 and 1.18 refuse this file, because they lack the
+# field useServerSideApply.
+#
+# - The membership has an owner reference to the user, so Kubernetes deletes it with the user. A
+#   deleted user therefore leaves `everybody` at once, also during the deletion delay, and also if
+#   the account stays in lldap because of `deletionPolicy: Retain`.
+# - A user that is created while Kyverno is down joins only at Kyverno's next background scan, within
+#   an hour.
+# - With several lldaps, give the membership the instance label of its user.
 apiVersion: policies.kyverno.io/v1
 kind: GeneratingPolicy
 metadata:
@@ -8,8 +16,8 @@ spec:
   evaluation:
     generateExisting:
       enabled: true
-    # With synchronize, Kyverno deletes and recreates the memberships at every background scan,
-    # which empties the group. The owner reference below deletes a membership with its user.
+    # Do not switch this on. Kyverno would then empty the group for a few seconds at each hourly
+    # scan, and for good when you delete the policy.
     synchronize:
       enabled: false
   # Without server-side apply, Kyverno would remove the operator's finalizer from the membership.

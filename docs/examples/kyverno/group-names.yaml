@@ -4,6 +4,17 @@
 # - Any other name must begin with the namespace and a dot (`team-x.admins` in `team-x`), unless the
 #   namespace is in `shared`.
 # The operator's namespace is left out, because it holds the objects of the built-in groups.
+#
+# To add a user to a group in `keepers`, write an LldapMembership. If you use spec.groups instead, the
+# user reports Forbidden, because the operator creates that membership and is not one of the keepers.
+#
+# With GitOps, Kyverno sees the tool's service account instead of the author of the commit. For Flux,
+# add system:serviceaccounts:flux-system to the keepers of each group that is in Git. Everybody who
+# may commit is then a keeper of that group, so protect its file in Git.
+#
+# If you keep groups in an application's namespace, add that namespace to `shared`.
+#
+# The policy does not check deletions. Use RBAC to limit who may delete an LldapGroup.
 apiVersion: policies.kyverno.io/v1
 kind: ValidatingPolicy
 metadata:

@@ -1,6 +1,14 @@
 # Where several applications share a namespace, an LldapUser with the label
 # `app.kubernetes.io/name: grafana` may only use Secrets whose names begin with `grafana-lldap-`.
 # It compares names, so that Kyverno needs no permission to read Secrets.
+#
+# A new LldapUser that names a Secret is denied without that label. The accounts in
+# docs/guides/applications.md name no Secret, so they need no change. If you name the Secret, add the
+# label and a name such as authelia-lldap-login.
+#
+# The policy checks a user only when passwordSecretRef is set or changed. A generated Secret without
+# that field is named after the LldapUser, and is not checked. Anyone who can change the label can
+# bypass the policy, so it protects only against mistakes.
 apiVersion: policies.kyverno.io/v1
 kind: ValidatingPolicy
 metadata:

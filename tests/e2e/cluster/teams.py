@@ -31,9 +31,7 @@ STAFF = ("ann", "ben", "cleo")
 _PRINT_ID, RESTART, DOCTOR, DELETIONS = (
     block.text for block in blocks(PRODUCTION) if block.language == "sh"
 )
-(PREFIXES,) = (
-    block.text for block in blocks(DOCS / "guides/tenants.md") if block.file == "name-prefixes.yaml"
-)
+PREFIXES = (DOCS / "examples/tenants/name-prefixes.yaml").read_text()
 READY = '{.status.conditions[?(@.type=="Ready")].reason}'
 
 
