@@ -16,9 +16,13 @@ from tests.support.policies import RBAC, assert_denied
 
 pytestmark = [pytest.mark.slow, pytest.mark.envtest]
 
+# The component's own copy of the policy for Secrets is removed, so each denial names one policy.
 INSTALL = """
 resources: [DEPLOY/policies, DEPLOY/operator]
 components: [DEPLOY/components/generated-passwords]
+patches:
+  - target: {name: lldap-operator-secrets}
+    patch: "{$patch: delete, kind: Any, metadata: {name: any}}"
 """
 SECRETS = "/api/v1/namespaces/default/secrets"
 TYPE = "servicebinding.io/ldap"
@@ -115,7 +119,7 @@ def test_operator_may_create_patch_and_delete_its_own_secrets(as_):
     owner = {"apiVersion": f"{GROUP}/v1alpha1", "kind": "LldapUser", "name": "a", "uid": "1"}
     path = create(as_["operator"], secret(ownerReferences=[owner]))
     assert patch(as_["operator"], path, CHANGE | {"metadata": {"ownerReferences": None}}).ok
-    assert_denied(patch(as_["operator"], path, {"metadata": {"labels": None}}), "secrets")
+    assert_denied(patch(as_["operator"], path, {"metadata": {"labels": None}}), "secret-writes")
     assert as_["operator"].call("DELETE", path).ok
 
 
@@ -126,10 +130,12 @@ def test_operator_may_create_patch_and_delete_its_own_secrets(as_):
 def test_operator_may_not_write_secret_without_its_type_and_label(as_, kind, manager):
     operator, path = as_["operator"], create(as_["admin"], secret(kind, manager))
     relabel = {"metadata": {"labels": {LABEL: "lldap-operator"}}}
-    assert_denied(operator.call("POST", SECRETS, secret(kind, manager)), "secrets", TYPE, LABEL)
-    assert_denied(patch(operator, path, CHANGE), "secrets")
-    assert_denied(patch(operator, path, CHANGE | relabel), "secrets")
-    assert_denied(operator.call("DELETE", path), "secrets")
+    assert_denied(
+        operator.call("POST", SECRETS, secret(kind, manager)), "secret-writes", TYPE, LABEL
+    )
+    assert_denied(patch(operator, path, CHANGE), "secret-writes")
+    assert_denied(patch(operator, path, CHANGE | relabel), "secret-writes")
+    assert_denied(operator.call("DELETE", path), "secret-writes")
 
 
 @pytest.mark.parametrize("who", ["admin", "gitops", "team-gitops", "installer", "second-installer"])
