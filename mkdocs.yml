@@ -125,7 +125,6 @@ nav:
           - Rules for users and groups: reference/rules.md
           - Membership rules: reference/access.md
           - Rules for passwords: reference/passwords.md
-          - Rules of the recycle bin: reference/recycle-bin.md
           - Rules of validate and plan: reference/plan.md
           - What a tenant cannot do: reference/tenant-safety.md
   - Contributing:
