@@ -170,13 +170,15 @@ def test_disable_advises_working_step_if_owning_lldapuser_says_protected_account
     assert bed.login("walt", "the first password") != 200
 
 
-def test_disable_advises_working_invitation_if_no_namespace_may_adopt(cli_bed):
+@pytest.mark.parametrize("has_object", [True, False], ids=["with object", "without object"])
+def test_disable_advises_working_invitation_if_no_namespace_may_adopt(cli_bed, has_object):
     restart(cli_bed.bed, LLDAP_ADOPTION="Never")
     cli_bed.web_ui.make_user("walt", "lldap_admin")
-    cli_bed.bed.user("walt")
+    if has_object:
+        cli_bed.bed.user("walt")
     wait(cli_bed.bed)
+    said = cli_bed.must("disable walt --yes" if has_object else DISABLE, code=1)
     assert cli_bed.bed.ready(USER, "walt") == ("False", "NotAdopted")
-    said = cli_bed.must("disable walt --yes", code=1)
     assert cli_bed.logs_in("walt")
     follow_advice(cli_bed, said[said.index("says NotAdopted") :])
     assert cli_bed.is_out("walt")
