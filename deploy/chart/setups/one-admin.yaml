@@ -14,7 +14,8 @@ settings:
   # A deleted account works for five more minutes, and can be restored for a week.
   LLDAP_DELETION_DELAY_SECONDS: 5m
   LLDAP_RECYCLE_BIN_SECONDS: 7d
-  # A person who was deleted in the web UI stays deleted.
+  # An account that was deleted in the web UI stays deleted, unless its passwordPolicy is Manage
+  # or Generate.
   LLDAP_RECREATE_DELETED_ACCOUNTS: "false"
   # Wait for a confirmation if three users or three groups are deleted within the deletion delay, or
   # if the last admin is deleted.

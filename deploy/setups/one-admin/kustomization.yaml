@@ -10,7 +10,8 @@ configMapGenerator:
     namespace: lldap-operator
     behavior: merge
     literals:
-      # A person who was deleted in the web UI stays deleted.
+      # An account that was deleted in the web UI stays deleted, unless its passwordPolicy is Manage
+      # or Generate.
       - LLDAP_RECREATE_DELETED_ACCOUNTS=false
       # Wait for a confirmation if three users or three groups are deleted within the deletion
       # delay, or if the last admin is deleted.
