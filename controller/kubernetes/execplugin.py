@@ -1,5 +1,8 @@
 """Runs the credential plugin (`exec`) of a kubeconfig's user as kubectl does.
 
+The plugin runs in the current folder. Its prompts appear on standard error, and it can read the
+user's answer if standard input is a terminal.
+
 The `kubernetes` package can run plugins too, but differs from kubectl. It runs them in the
 kubeconfig's folder, drops a certificate that comes with a token, hides the plugin's prompts when
 the output is redirected, and has no time limit.

@@ -1,5 +1,10 @@
 """Loads a kubeconfig with the `kubernetes` package, and makes it behave as kubectl does.
 
+If KUBECONFIG lists several files, the first file that sets a value wins. No credentials are sent to
+an http:// server, and a warning says so. `tokenFile` takes precedence over `token`. An `exec`
+plugin is run only for a user without a token, a password or a client certificate. Credentials that
+expire, or that the API server refuses, are read again from the same context.
+
 The package's error messages may contain credentials, so this module replaces them with its own.
 """
 

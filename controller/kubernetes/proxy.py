@@ -1,5 +1,9 @@
 """Chooses a server's proxy from HTTPS_PROXY, HTTP_PROXY and NO_PROXY, as kubectl does.
 
+The cluster's `proxy-url` in the kubeconfig takes precedence. Otherwise the proxy is HTTPS_PROXY, or
+HTTP_PROXY for an http:// server, unless the server is on loopback or NO_PROXY covers it. ALL_PROXY
+is ignored.
+
 urllib, requests and the `kubernetes` package each interpret these variables differently.
 """
 
