@@ -15,7 +15,6 @@ from tests.docs.readme import (
     edit_settings,
     follow_default_route,
 )
-from tests.docs.sections import INSTALL
 from tests.support.cluster import new_cluster
 from tests.support.docnodes import cluster_walk
 from tests.support.docpages import DOCS, ROOT, blocks, prose
@@ -23,7 +22,8 @@ from tests.support.docshell import NO_PLUGIN
 from tests.support.envtest import wait_until
 from tests.support.lldap_session import log_in
 
-PAGE, HEADING = DOCS / "run/troubleshooting.md", "## Without the plugin"
+PAGE, HEADING = DOCS / "run/plugin.md", "## Without the plugin"
+TROUBLESHOOTING = DOCS / "run/troubleshooting.md"
 _FIRST_LINE = PAGE.read_text().splitlines().index(HEADING)
 WAYS = [block.text for block in blocks(PAGE) if block.line > _FIRST_LINE]
 OWN_PASSWORD = "what the person chose"
@@ -57,11 +57,11 @@ def test_each_advised_plugin_command_has_a_row_that_a_test_runs():
             advised |= set(advised_in(path.read_text())) & set(COMMANDS)
     assert {"reset-password", "purge", "validate"} <= advised
     assert advised <= commands_with_a_row(), f"add a row to {HEADING}"
-    assert commands_with_a_row() == {*WITH_THE_DEFAULTS, *WITH_THE_SAFEGUARDS}
+    assert commands_with_a_row() == {*WITH_THE_DEFAULTS, *WITH_THE_SAFEGUARDS, *TESTED_ELSEWHERE}
 
 
 def test_troubleshooting_and_runbooks_name_plugin_commands_only_as_an_alternative():
-    assert not [block for block in blocks(PAGE) if "kubectl lldap" in block.text]
+    assert not [block for block in blocks(TROUBLESHOOTING) if "kubectl lldap" in block.text]
     for page in (DOCS / "run/runbooks").glob("*.md"):
         for paragraph in re.split(r"\n(?:\n|- |\d\. )", page.read_text()):
             assert "kubectl lldap" not in paragraph or "With the plugin" in paragraph, page.name
@@ -88,7 +88,7 @@ class Engineer:
         return self.type(text.replace(words, instead or words))
 
     def in_the_pod(self, arguments):
-        return self.follow("access --user dana", arguments)
+        return self.follow("lldap-operator doctor", f"lldap-operator {arguments}")
 
     def await_reason(self, reason, name="dana"):
         wanted = f"--for=jsonpath='{REASON}'={reason}"
@@ -106,7 +106,7 @@ def doctor(engineer):
 
 
 def access(engineer):
-    assert "engineering" in engineer.follow("access --user dana")
+    assert "engineering" in engineer.in_the_pod("access --user dana")
 
 
 def validate(engineer):
@@ -147,35 +147,6 @@ def enable(engineer):
     assert engineer.lldap.login("dana", PASSWORD) == 200
 
 
-def reset_password(engineer):
-    patch = '{"spec": {"passwordPolicy": "InitialOnly"}}'
-    engineer.type(f"kubectl -n people patch lldapuser dana --type=merge -p '{patch}'")
-    observed = "--for=jsonpath={.status.observedGeneration}"
-    generation = "$(kubectl -n people get lldapuser dana -o jsonpath={.metadata.generation})"
-    engineer.type(f"kubectl -n people wait lldapuser/dana {observed}={generation}")
-    engineer.choose_password("dana")
-    engineer.follow("reset-password-at")
-    assert engineer.lldap.login("dana", PASSWORD) == 200
-
-
-def password(engineer):
-    """Reset and print the generated password of erik, whom `adopt` gave GenerateOnce."""
-    engineer.reader.go(INSTALL, start="## Generated passwords", stop="## Some namespaces only")
-    engineer.reader.shell.replacements["dana"] = "erik"
-    engineer.follow("reset-password-at")
-    printed = engineer.follow("base64decode").strip()
-    del engineer.reader.shell.replacements["dana"]
-    assert engineer.lldap.login("erik", printed) == 200
-
-
-def recreate(engineer):
-    engineer.web_ui.data('mutation {deleteUser(userId: "dana") {ok}}')
-    engineer.await_reason("DeletedInLldap")
-    engineer.follow("/recreate=")
-    engineer.await_reason("Verified")
-    assert "dana" in engineer.users()
-
-
 def deletions(engineer):
     engineer.type("kubectl -n people delete lldapusers --all --timeout=60s")
     assert "user/dana" in engineer.in_the_pod("deletions")
@@ -199,11 +170,11 @@ WITH_THE_DEFAULTS = {
     "release": release,
     "disable": disable,
     "enable": enable,
-    "reset-password": reset_password,
-    "password": password,
 }
 # Messages advise these commands only if the safeguards are on.
-WITH_THE_SAFEGUARDS = {"recreate": recreate, "deletions": deletions, "purge": purge}
+WITH_THE_SAFEGUARDS = {"deletions": deletions, "purge": purge}
+# The walk of the guide to passwords and the table of advised commands run these ways.
+TESTED_ELSEWHERE = {"password", "reset-password", "recreate"}
 
 
 @pytest.mark.slow

@@ -20,7 +20,7 @@ from tests.support.docpages import DOCS, blocks
 from tests.support.kustomize import KUBECTL, ROOT
 
 TEAM = "plugin"
-_, FIRST_STEPS, _, BIND_ROLES, BIND_HELP_DESK, IN_THE_POD = (
+_, FIRST_STEPS, _, BIND_ROLES, BIND_HELP_DESK, IN_THE_POD, *_ = (
     block.text for block in blocks(DOCS / "run/plugin.md") if block.language == "sh"
 )
 
