@@ -29,7 +29,7 @@ check-released: $(STAMP)
 	@$(BIN)/python -m tests.compat.released --check
 
 check-target:
-	@printf %s "$$REGISTRY" | grep -Eqx '([A-Za-z0-9-]+([.][A-Za-z0-9-]+)+|localhost|[A-Za-z0-9-]+:[0-9]+)(:[0-9]+)?(/[A-Za-z0-9][A-Za-z0-9._-]*)*/?' || { echo "REGISTRY must be HOST/PATH, such as registry.example.org/team, not \"$$REGISTRY\": see docs/releases.md" >&2; exit 2; }
+	@printf %s "$$REGISTRY" | grep -Eqx '([A-Za-z0-9-]+([.][A-Za-z0-9-]+)+|localhost|[A-Za-z0-9-]+:[0-9]+)(:[0-9]+)?(/[A-Za-z0-9][A-Za-z0-9._-]*)*/?' || { echo "REGISTRY must be HOST/PATH, such as registry.example.org/team, not \"$$REGISTRY\": see docs/publishing.md" >&2; exit 2; }
 	@test "$${TAG:-v$(VERSION)}" = "v$(VERSION)" || { echo "the tag $$TAG is not v$(VERSION), the version in controller/version.py" >&2; exit 2; }
 
 publish: check-publish ## build a release, and push its image and chart; REGISTRY=HOST/PATH, DOWNLOADS=URL, PLAIN_HTTP=1 (needs skopeo)
