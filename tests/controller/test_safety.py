@@ -329,7 +329,8 @@ def test_hostile_field_values_do_not_change_lldap_entries_of_other_owners(
     attempts = [(field, value) for field, values in ATTEMPTS[kind].items() for value in values]
     # Without ALL_CASES, the attempts are divided among the nine parameter combinations of a kind.
     turn = NAMESPACES.index(namespace) * len(WAYS) + WAYS.index((adoption, status))
-    for field, value in sample(attempts, every=len(NAMESPACES) * len(WAYS), first=turn):
+    combinations = len(NAMESPACES) * len(WAYS)
+    for field, value in sample(attempts, every=combinations, ci=combinations, first=turn):
         if status or not field.startswith("status."):
             tenant.tries(kind, field, value)
     assert tenant.bed.login("victim", "victims-password") == 200

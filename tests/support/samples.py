@@ -17,11 +17,12 @@ ALL_CASES = bool(os.environ.get("ALL_CASES"))
 CI_CASES = bool(os.environ.get("CI_CASES"))
 
 
-def sample(cases, *, every, first=0):
-    """Return one case out of each `every` cases, or all cases if ALL_CASES is set.
+def sample(cases, *, every, ci=1, first=0):
+    """Return the sample of a table that a single test loops over.
 
-    Use this function for a table that a single test loops over.
+    `every` and `ci` mean the same as in the marker `sampled`.
     """
+    every = ci if CI_CASES else every
     return list(cases) if ALL_CASES else list(cases)[first % every :: every]
 
 
