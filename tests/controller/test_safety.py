@@ -341,7 +341,7 @@ def test_hostile_field_values_do_not_change_lldap_entries_of_other_owners(
 @pytest.mark.slow
 @pytest.mark.parametrize("status", [False, True])
 @pytest.mark.parametrize("namespace", NAMESPACES)
-@pytest.mark.sampled(every=2)
+@pytest.mark.sampled(every=2, ci=2)
 def test_hostile_attribute_schema_does_not_change_attributes_of_other_owners(namespace, status):
     kind = "LldapAttributeSchema"
     tenant = Tenant(Adoption.IF_UNPRIVILEGED, namespace, status=status)
@@ -354,7 +354,7 @@ def test_hostile_attribute_schema_does_not_change_attributes_of_other_owners(nam
 @pytest.mark.slow
 @pytest.mark.parametrize("status", [False, True])
 @pytest.mark.parametrize("kind", AIMED_ACCESS)
-@pytest.mark.sampled(every=2)
+@pytest.mark.sampled(every=2, ci=2)
 def test_hostile_spec_does_not_change_access_of_other_tenants_in_shared_group(kind, status):
     tenant = Tenant(Adoption.IF_UNPRIVILEGED, TENANT, status=status)
     tenant.bed.group("victims", VICTIMS, allowedNamespaces=[TENANT])

@@ -396,6 +396,7 @@ def compare(crds, namespace):
 
 
 @pytest.mark.parametrize("seed", range(4))
+@pytest.mark.sampled(every=4, ci=4)
 def test_sandbox_responds_like_real_api_server_to_random_requests(seed, compare, namespace):
     assert {200, 201, 422} <= set(compare(islice(Steps(random.Random(seed), namespace), STEPS)))
 

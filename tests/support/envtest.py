@@ -76,9 +76,32 @@ def sandbox_plane():
 
 
 @pytest.fixture(scope="session")
-def real_plane():
-    with real_plane_of_its_own() as plane:
-        yield plane
+def shared_servers():
+    """Yield the ExitStack for the real API servers that the session's tests share."""
+    with ExitStack() as stack:
+        yield stack
+
+
+@pytest.fixture(scope="session")
+def files_after_real_servers(request):
+    """Return the test files that run after the last file that needs a real API server."""
+    items = request.session.items
+    real = {item.path for item in items if item.get_closest_marker("envtest")}
+    last = itertools.takewhile(lambda item: item.path not in real, reversed(items))
+    later = [item.path for item in last]
+    return set(later) - {item.path for item in items[: len(items) - len(later)]}
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _stop_shared_servers(request, shared_servers, files_after_real_servers):
+    """Stop the shared API servers once no test needs them, because idle servers use CPU too."""
+    if request.path in files_after_real_servers:
+        shared_servers.close()
+
+
+@pytest.fixture(scope="session")
+def real_plane(shared_servers):
+    return shared_servers.enter_context(real_plane_of_its_own())
 
 
 def real_plane_of_its_own():
@@ -157,10 +180,12 @@ def end_namespace(plane, name):
 
 def wait_until(condition, what, seconds=30.0):
     """Poll until `condition()` is true. After `seconds`, raise an AssertionError naming `what`."""
-    deadline = time.monotonic() + seconds
+    started = time.monotonic()
     while not condition():
-        assert time.monotonic() < deadline, f"not within {seconds:g} s: {what}"
-        time.sleep(0.05)
+        waited = time.monotonic() - started
+        assert waited < seconds, f"not within {seconds:g} s: {what}"
+        # Poll less often during a long wait, which leaves the CPU to the servers.
+        time.sleep(min(max(waited / 10, 0.05), 0.25))
 
 
 @contextmanager

@@ -98,13 +98,12 @@ class InstalledPlane(ControlPlane):
 
 
 @pytest.fixture(scope="session")
-def installed_plane():
+def installed_plane(shared_servers):
     assets = Path(os.environ[ASSETS_VARIABLE])
     manager = gomodules.find("kube-controller-manager", assets)
     if manager is None:
         pytest.skip(NO_MANAGER)
-    with InstalledPlane(assets, manager) as plane:
-        yield plane
+    return shared_servers.enter_context(InstalledPlane(assets, manager))
 
 
 @pytest.fixture(params=SERVERS)

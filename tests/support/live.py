@@ -102,6 +102,8 @@ class Replica:
             "PATH": os.environ["PATH"],
             "HOME": str(folder),
             "PYTHONFAULTHANDLER": "1",
+            # As in the image, huge pages halve the CPU time of each Argon2 hash.
+            "GLIBC_TUNABLES": "glibc.malloc.hugetlb=1",
             "POD_NAME": name,
             "POD_NAMESPACE": "lldap-operator",
             "LLDAP_ADMIN_PASSWORD_FILE": str(self.password_file),

@@ -25,6 +25,7 @@ QUIET_SECONDS = 0.3
 DEADLINE_SECONDS = 30.0
 CRDS = ROOT / "deploy/crds"
 POLL_SECONDS = 0.01
+IDLE_STEPS = 5
 
 
 class ShiftedClock:
@@ -227,10 +228,14 @@ class RealApiServerBed(Bed):
         """
         deadline = time.monotonic() + seconds
         while not condition():
-            if not self.step():
+            # The condition usually sends a request, so check it less often while nothing happens.
+            for _ in range(IDLE_STEPS):
+                is_busy = self.step()
+                time.sleep(POLL_SECONDS)
+                if is_busy:
+                    break
                 self.clock.advance(10 * POLL_SECONDS)
             assert time.monotonic() < deadline, "it did not come to that in time"
-            time.sleep(POLL_SECONDS)
 
     def until_collected(self, condition):
         """Wait for the garbage collector to make `condition()` true, without running reconciles."""

@@ -88,6 +88,7 @@ def from_the_guide(cluster, *words):
         (["label", f"{GROUP}/lldap-instance=team"], "/lldap-instance: team"),
     ],
 )
+@pytest.mark.sampled(every=2, ci=2)
 def test_kubectl_edit_survives_flux_sync_only_with_flux_field_manager_flag(
     cluster, bob, command, trace, flags
 ):

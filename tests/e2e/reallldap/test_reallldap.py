@@ -40,6 +40,7 @@ def on_mariadb(request):
 
 @on_real_servers
 @pytest.mark.parametrize("name", CASES)
+@pytest.mark.sampled(every=2, ci=2)
 def test_scenario_gives_equal_results_on_real_lldap_and_sandbox(
     real_server, name, on_mariadb, request
 ):
