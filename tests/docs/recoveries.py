@@ -4,9 +4,7 @@ from typing import NamedTuple
 
 from tests.support.docpages import DOCS, blocks
 
-_LLDAP = DOCS / "quickstart.md"
-_FIRST_LINE = _LLDAP.read_text().splitlines().index("## Dump and restore")
-_RESTORE = [block for block in blocks(_LLDAP) if block.line > _FIRST_LINE]
+_RESTORE = list(blocks(DOCS / "run/backup.md"))
 _STOLEN = list(blocks(DOCS / "run/stolen-login.md"))
 
 
@@ -29,7 +27,7 @@ def _step(words):
 
 
 class BackupPage:
-    """The blocks of "Dump and restore" in docs/quickstart.md. A restore needs BACKUP to be set."""
+    """The blocks of docs/run/backup.md. A restore needs BACKUP to be set."""
 
     back_up = _text(_RESTORE, "pg_dump")
     create_secrets = _text(_RESTORE, "create namespace lldap-operator")
