@@ -4,7 +4,7 @@ At the end of each round, the player confirms all held deletions. The rest of th
 need not know about holds.
 """
 
-from itertools import permutations
+from collections import defaultdict
 
 from tests.fuzz.sequences.access.state import GROUPS, USERS
 
@@ -16,41 +16,37 @@ DELETIONS = {"delete", "delete_all", "delete_namespace"}
 def false_holds(model, held, steps):
     """Return the errors in `held`, the names whose deletion was held in the round of `steps`.
 
-    A deletion may be held only if it was counted together with another, or if it may be that of the
-    last admin. In a round of nothing but deletions, two that both went to the recycle bin must
-    be held.
+    A deletion may be held only if it is part of a mass deletion, or may be that of the last admin.
+    In a round of nothing but deletions, a mass deletion into the recycle bin must be held. This
+    leaves open whether a retained entry counts, because that can depend on an outage.
     """
     scope = model.settings["mass_deletion_scope"]
-    pairs = [
-        (one, other)
-        for one, other in permutations(model.deletions, THRESHOLD)
-        if scope and _count_together(one, other, scope)
-    ]
-    allowed = {one.name for one, _ in pairs} | model.admins
+    allowed = _in_mass_deletions(model.deletions, scope) | model.admins
     wrong = [f"held alone: {name}" for name in held - allowed]
-    if all(step[0] in DELETIONS for step in steps):
-        due = {one.name for one, other in pairs if _is_new_in_bin(model, one, other)}
-        wrong += [f"not held: {name}" for name in due - held]
+    if scope and all(step[0] in DELETIONS for step in steps):
+        recycled = [each for each in model.deletions if _is_new_in_bin(model, each)]
+        wrong += [f"not held: {name}" for name in _in_mass_deletions(recycled, scope) - held]
     return wrong
 
 
-def _count_together(one, other, scope):
-    is_same_kind = {one.name, other.name} <= set(USERS) or {one.name, other.name} <= set(GROUPS)
-    is_in_scope = scope == "Cluster" or one.namespace == other.namespace
-    return one.name != other.name and one.round == other.round and is_same_kind and is_in_scope
+def _in_mass_deletions(deletions, scope):
+    """Return the names that were deleted together with enough users, or with enough groups."""
+    together = defaultdict(set)
+    for each in deletions:
+        together[each.round, each.namespace if scope == "Namespace" else ""].add(each.name)
+    return {
+        name
+        for names in together.values()
+        if any(len(names.intersection(kind)) >= THRESHOLD for kind in (USERS, GROUPS))
+        for name in names
+    }
 
 
-def _is_new_in_bin(model, *deletions):
-    """Return whether all these deletions have just moved an entry to the recycle bin.
+def _is_new_in_bin(model, deletion):
+    """Return whether the deletion has just moved an entry to the recycle bin.
 
-    An account that has expired is locked out without a confirmation, so it does not count.
+    A disabled or expired account has no access that a hold could keep, so it is left out.
     """
-    return all(
-        each.round == model.round
-        and not each.has_expired
-        and each.name not in model.objects
-        and (entry := model.entries.get(each.name))
-        and entry.binned
-        and entry.owned_by == each.uid
-        for each in deletions
-    )
+    entry = model.entries.get(deletion.name)
+    is_recycled = entry is not None and entry.binned and entry.owned_by == deletion.uid
+    return is_recycled and deletion.round == model.round and not deletion.is_locked_out

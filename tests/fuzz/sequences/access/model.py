@@ -71,7 +71,7 @@ class Model(MembershipRules, RecycleBinRules):
     def delete(self, name, _cascade=""):
         obj = self.objects[name]
         obj.deleted = True
-        deletion = Deletion(name, obj.uid, self.home(name), self.round, self.expired(obj))
+        deletion = Deletion(name, obj.uid, self.home(name), self.round, self.locks_out(obj))
         self.deletions.append(deletion)
 
     def name_own_successor(self, name):

@@ -2311,3 +2311,15 @@ a cluster id is added while an account is in the recycle bin:
     - [add_cluster_id]
     - [create, ann, {}]
     - [settle]
+deletions in two namespaces are held only with the scope Cluster:
+  settings: {recycle_bin: true, deletion_delay: 30, mass_deletion_scope: Cluster}
+  steps: &two-namespaces
+    - [create, ann, {}]
+    - [create, cyd, {}]
+    - [settle]
+    - [delete, ann, background]
+    - [delete, cyd, background]
+    - [settle]
+deletions in two namespaces are not held with the scope Namespace:
+  settings: {recycle_bin: true, deletion_delay: 30, mass_deletion_scope: Namespace}
+  steps: *two-namespaces

@@ -118,7 +118,7 @@ class Deletion(NamedTuple):
     uid: int
     namespace: str
     round: int
-    has_expired: bool
+    is_locked_out: bool
 
 
 def pair_of(membership):
