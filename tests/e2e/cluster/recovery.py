@@ -138,7 +138,8 @@ class Drill:
         page, section = INSTALLERS["raw manifest"]
         reader.go(page, **section)
         reader.go(README, start=CREATE_USER, stop=ONE_ADMIN_ROUTE)
-        reader.replacements["-f install.yaml"] = "-f install-one-admin.yaml"
+        both = "-f lldap-operator-settings.yaml -f install.yaml"
+        reader.replacements[both] = "-f install-one-admin.yaml"
 
     def _add_people(self):
         policy = "GenerateOnce" if self._is_for_one_admin else "Ignore"
@@ -245,7 +246,7 @@ class Drill:
         self._reader.type(f"kubectl apply --server-side {files}")
 
     def _add_cluster_id(self, line):
-        manifest = self._reader.folder / "install.yaml"
+        manifest = self._reader.folder / "lldap-operator-settings.yaml"
         text = manifest.read_text()
         if not re.search(r"(?m)^  LLDAP_CLUSTER_ID:", text):
             manifest.write_text(text.replace("\n  LLDAP_URL:", f"\n{line}  LLDAP_URL:"))
