@@ -28,7 +28,9 @@ def _pruned_then_applied(namespace="team-a", successor="", **metadata):
     return bed
 
 
-@pytest.mark.parametrize(("namespace", "successor"), [("team-a", ""), ("team-b", "team-b/second")])
+@pytest.mark.parametrize(
+    ("namespace", "successor"), [("team-a", ""), ("team-a", "gone"), ("team-b", "team-b/second")]
+)
 def test_account_is_handed_over_when_successor_watch_event_is_late(namespace, successor):
     bed = _pruned_then_applied(namespace, successor)
     uuid = bed.directory.uuid("alice")
@@ -41,8 +43,8 @@ def test_account_is_handed_over_when_successor_watch_event_is_late(namespace, su
     "other",
     [
         {"namespace": "team-b"},
-        {"successor": "third"},
-        {"successor": "team-a/lldapusers/second"},
+        {"namespace": "team-b", "successor": "team-b/third"},
+        {"namespace": "team-b", "successor": "team-b/lldapusers/second"},
         {"annotations": {DRY_RUN_ANNOTATION: "true"}},
         {"labels": {INSTANCE_LABEL: "other"}},
     ],
