@@ -12,6 +12,7 @@ searched. Its result therefore never shows that an account is gone. Only a reque
 import math
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Sequence
+from itertools import chain
 from typing import Any
 
 from lldap.responses import ListedUser
@@ -25,8 +26,9 @@ NAMED_IDS = 30_000
 lldap's databases limit the values in one SQL statement. SQLite allows 32,766.
 """
 
-# Excluding a group costs lldap about as much time as excluding this many ids.
-_IDS_PER_GROUP = 50
+# lldap reads all memberships for each group in a filter. That takes about as long as excluding this
+# share of all accounts by id.
+_COST_OF_GROUP = 1 / 40
 # If there are more groups than this, several groups are searched in one request.
 _GROUP_REQUESTS = 32
 # The most alternatives in one `any`, because SQLite limits the depth of an expression to 1,000.
@@ -57,73 +59,71 @@ def search(
         found += state.add(list_users(state.filter(part, skipped)))
         if not part:
             return found
-        state.finish(part)
+        state.searched |= part
 
 
 class _Search:
     """Chooses the groups for each request of a search, and the accounts that it excludes."""
 
     def __init__(self, groups: Collection[int]) -> None:
-        self._waiting = set(groups)
+        self._required = set(groups)
         self._groups_together = math.ceil(len(groups) / _GROUP_REQUESTS)
-        self._seen: set[str] = set()
-        self._members_seen = Counter[int]()
-        # A request excludes a seen account by one of these searched groups, or else by its id.
-        self._excluded_groups: list[int] = []
-        self._excluded_ids: dict[str, tuple[int, ...]] = {}
+        # This maps the id of each account that was read or found to the ids of its groups.
+        self._seen: dict[str, tuple[int, ...]] = {}
+        self.searched: set[int] = set()
+        """The groups whose members have all been seen."""
 
     def add(self, listed: Iterable[ListedUser]) -> list[str]:
         """Exclude these accounts from later requests, and return the ids that are new."""
         new = {user.id: groups for user, groups in listed if user.id not in self._seen}
-        self._seen.update(new)
-        self._excluded_ids |= new
-        self._members_seen.update(group for groups in new.values() for group in groups)
+        self._seen |= new
         return list(new)
 
     def next_groups(self) -> set[int]:
         """Return the groups to search next, or no group if the remaining accounts come next."""
-        if self._waiting:
+        if waiting := self._required - self.searched:
             # Search the groups that seem smallest first, so that a group with nearly all accounts
             # comes when few of them are left. Such a group is usually among the oldest.
-            order = sorted(self._waiting, key=lambda group: (self._members_seen[group], -group))
+            sizes = Counter(chain.from_iterable(self._seen.values()))
+            order = sorted(waiting, key=lambda group: (sizes[group], -group))
             return set(order[: self._groups_together])
-        if len(self._excluded_ids) <= EXCLUDED_IDS:
+        ids = [user for user, groups in self._seen.items() if self.searched.isdisjoint(groups)]
+        if len(ids) <= EXCLUDED_IDS:
             return set()
         # Take the largest group that is within the limit, or else the smallest group.
-        by_size = sorted((size, group) for group, size in self._large_groups().items())
-        fitting = [each for each in by_size if each[0] <= EXCLUDED_IDS]
-        return {group for _, group in fitting[-1:] or by_size[:1]}
+        large = self._large_groups(ids)
+        fitting = [group for group, size in large.items() if size <= EXCLUDED_IDS]
+        return set(fitting[:1] or list(large)[-1:])
 
     def filter(self, part: set[int], skipped: Collection[str]) -> Filter | None:
         """Return the filter for the unseen members of `part`, or for all unseen accounts."""
-        ids = [
-            user
-            for user, groups in self._excluded_ids.items()
-            if not part or not part.isdisjoint(groups)
-        ]
-        # The order matters, because the database compares an account with the ids only if the
-        # conditions before them hold.
+        members = [user for user, groups in self._seen.items() if not part.isdisjoint(groups)]
+        groups, ids = self._exclusions(members if part else self._seen)
         conditions = [
             _any(_member_of(sorted(part))),
-            _none(_member_of(self._excluded_groups)),
+            _none(_member_of(groups)),
             all_but([*sorted(skipped), *ids]),
         ]
         given = [each for each in conditions if each]
         return {"all": given} if len(given) > 1 else next(iter(given), None)
 
-    def finish(self, part: set[int]) -> None:
-        """Note that `part` was searched, and exclude its large groups in place of their ids."""
-        self._waiting -= part
-        large = part & self._large_groups().keys()
-        self._excluded_groups += sorted(large)
-        self._excluded_ids = {
-            user: groups for user, groups in self._excluded_ids.items() if large.isdisjoint(groups)
-        }
+    def _exclusions(self, users: Iterable[str]) -> tuple[list[int], list[str]]:
+        """Return the searched groups and the ids that together exclude these accounts cheaply."""
+        groups = []
+        ids = list(users)
+        while useful := [each for each in self._large_groups(ids) if each in self.searched]:
+            groups.append(useful[0])
+            ids = [user for user in ids if useful[0] not in self._seen[user]]
+        return groups, ids
 
-    def _large_groups(self) -> dict[int, int]:
-        """Return the groups that would replace enough excluded ids, with the number of those."""
-        sizes = Counter(group for groups in self._excluded_ids.values() for group in groups)
-        return {group: size for group, size in sizes.items() if size >= _IDS_PER_GROUP}
+    def _large_groups(self, ids: list[str]) -> dict[int, int]:
+        """Return the groups that are cheaper to exclude than their members among `ids`.
+
+        Each group is mapped to the number of those members, and the largest group comes first.
+        """
+        sizes = Counter(chain.from_iterable(map(self._seen.__getitem__, ids)))
+        cost = len(self._seen) * _COST_OF_GROUP
+        return {group: size for group, size in sizes.most_common() if size > cost}
 
 
 def with_ids(ids: Iterable[str]) -> list[Filter]:

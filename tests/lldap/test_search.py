@@ -61,7 +61,6 @@ def tiny_requests(monkeypatch):
     for name, value in (("SMALL_DIRECTORY", 1), ("USERS_TOGETHER", 2), ("_UNSIZED_USERS", 1)):
         monkeypatch.setattr(bulk, name, value)
     monkeypatch.setattr(search, "EXCLUDED_IDS", 1)
-    monkeypatch.setattr(search, "_IDS_PER_GROUP", 1)
 
 
 def reader(bed, situation):

@@ -65,7 +65,6 @@ def test_reading_group_by_group_returns_same_directory_as_one_request(server, mo
         for name in ("SMALL_DIRECTORY", "USERS_TOGETHER", "_UNSIZED_USERS"):
             monkeypatch.setattr(bulk, name, 3)
         monkeypatch.setattr(search, "EXCLUDED_IDS", 3)
-        monkeypatch.setattr(search, "_IDS_PER_GROUP", 3)
         client = Client(session, ids_first=True)
         for _ in range(2):
             found = client.read_directory()
