@@ -1,6 +1,7 @@
 """Runs the watch event handlers without informers, to test which objects an event enqueues."""
 
 import copy
+from types import SimpleNamespace
 
 from controller.api import (
     KINDS,
@@ -58,6 +59,10 @@ class Watched:
             self.quietly.add(key)
         short = kind.removeprefix("Lldap")
         self.enqueued[short, key] = max(priority, self.enqueued.get((short, key), -1000))
+
+    def __getitem__(self, kind):
+        """Return a stand-in for the kind's own queue, which records a delayed key at once."""
+        return SimpleNamespace(add_after=lambda key, _, priority: self.add(kind, key, priority))
 
     def set_expiry_timer(self, resource, *, overdue):
         """Do nothing, because these fake queues have no timers."""

@@ -164,6 +164,15 @@ def test_doctor_reports_reenabled_account_until_new_password_is_set(bed, policy)
     assert doctor(bed) == ""
 
 
+def test_doctor_refers_to_the_status_for_a_destroyed_password_under_initial_only(bed):
+    bed.secret("first", "the first password")
+    login = {"passwordPolicy": "InitialOnly", "passwordSecretRef": {"name": "first"}}
+    for disabled in (False, True, False):
+        planning.apply(bed, [person("ann", disabled=disabled, **login)])
+    assert "for ann, do what the LldapUser's Ready message says" in doctor(bed)
+    assert "put a new password into its Secret, and run `kubectl -n" in bed.message(USER, "ann")
+
+
 def test_doctor_reports_application_account_that_lost_its_only_group(bed):
     bed.user("app", passwordPolicy="Generate")
     bed.membership("app", "lldap_strict_readonly", name="reads")

@@ -12,7 +12,7 @@ from controller.api import (
     PAUSED_ANNOTATION,
     RECONCILE_AT_ANNOTATION,
 )
-from controller.watching.queues import PRIORITY_CHANGED, PRIORITY_LISTED
+from controller.watching.queues import PRIORITY_CHANGED, PRIORITY_LISTED, PRIORITY_WAITED
 from tests.support.watched import Watched, new, ready
 
 NOW = "2030-01-01T00:00:00Z"
@@ -80,7 +80,7 @@ def test_operators_own_status_or_finalizer_write_enqueues_nothing(watched, parts
     assert watched.told() == {}
 
 
-NOTHING = {
+OTHER_METADATA = {
     "the label that says the same": {"metadata": {"labels": {INSTANCE_LABEL: "default"}}},
     "an annotation of somebody else": {"metadata": {"annotations": {"argocd.io/x": "y"}}},
     "who manages which field": {"metadata": {"managedFields": [{"manager": "kubectl"}]}},
@@ -88,12 +88,23 @@ NOTHING = {
 }
 
 
-@pytest.mark.parametrize("parts", NOTHING.values(), ids=NOTHING)
-def test_irrelevant_metadata_change_enqueues_nothing(watched, parts):
-    alice = watched.user("alice")
+@pytest.mark.parametrize("parts", OTHER_METADATA.values(), ids=OTHER_METADATA)
+@pytest.mark.parametrize(
+    ("conditions", "expected"),
+    [
+        (ready(), {}),
+        (ready("False"), {("User", "a/alice"): PRIORITY_WAITED}),
+        ([ready("False")[0] | {"reason": "Drifted"}], {}),
+    ],
+    ids=["ready", "unready", "drifted"],
+)
+def test_change_of_other_metadata_enqueues_only_an_unready_object(
+    watched, parts, conditions, expected
+):
+    alice = watched.change(LLDAP_USER, watched.user("alice"), status={"conditions": conditions})
     watched.told()
     watched.change(LLDAP_USER, alice, **parts)
-    assert watched.told() == {}
+    assert watched.told() == expected
 
 
 def test_deleted_object_is_reported_as_gone_and_not_enqueued(watched):
