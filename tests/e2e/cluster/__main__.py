@@ -5,10 +5,10 @@ an existing, empty cluster. An existing cluster must already have these tags of 
 lldap-operator: the current VERSION, the commit of each earlier release, and `ldap-utils` (any image
 that contains ldapsearch). The test needs pipx, and with CLUSTER also docker-registry and skopeo.
 
-ONLY=readme runs only the README's route, from install.yaml to a login and a failover. ONLY=teams
-runs only the steps of teams.py, in which two teams share that installation. ONLY=recovery runs only
-the steps of recovery.py, which follow the recovery procedures one after another. All three need
-only the image tag VERSION, and no pipx, docker-registry or skopeo.
+ONLY=readme runs only the README's route, from install.yaml to a login and a failover. ONLY=teams,
+ONLY=protections and ONLY=recovery run only the steps of the module with that name. These parts need
+no pipx, docker-registry or skopeo. They need the image tag VERSION, and protections.py also needs
+the tag of 0.9.0.
 """
 
 import os
@@ -17,7 +17,6 @@ import sys
 import tempfile
 import time
 import traceback
-from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
 
@@ -28,7 +27,7 @@ from controller.api.names import RECONCILE_AT_ANNOTATION
 from tests.compat.released.commits import COMMITS, FIRST_COMMIT, LAST_VERSION, versions_since
 from tests.e2e.cluster.chores import Chores
 from tests.e2e.cluster.installation import BASE_DN, IMAGE, LDAP_URL, NAME, Installation
-from tests.e2e.cluster.place import Lldap, OwnCluster, Place, run, wait
+from tests.e2e.cluster.place import Lldap, OwnCluster, Place, wait
 from tests.e2e.cluster.plugin import TEAM, PluginCases
 from tests.e2e.cluster.population import (
     APPS,
@@ -40,6 +39,7 @@ from tests.e2e.cluster.population import (
     program,
     user,
 )
+from tests.e2e.cluster.protections import WATCHED_TEAMS, ProtectionSteps
 from tests.e2e.cluster.recovery import Recoveries
 from tests.e2e.cluster.start import FirstSteps
 from tests.e2e.cluster.teams import TEAMS, TeamSteps
@@ -47,8 +47,9 @@ from tests.support.docpages import DOCS, blocks
 
 FIRST_RELEASE, SECOND_RELEASE = FIRST_COMMIT, COMMITS["0.1.0"]
 THIRD_RELEASE, LAST_RELEASE = COMMITS["0.2.0"], COMMITS[LAST_VERSION]
+PARTS = ("readme", "teams", "protections", "recovery")
 SHARED = "security"
-NAMESPACES = (NAME, SHARED, PEOPLE, APPS, TEAM, "auth", "lldap", *TEAMS)
+NAMESPACES = (NAME, SHARED, PEOPLE, APPS, TEAM, "auth", "lldap", *TEAMS, *WATCHED_TEAMS)
 AUTHELIA, DEPLOYMENT = (
     next(block.text for block in blocks(DOCS / "guides/applications.md") if word in block.text)
     for word in ("authentication_backend:\n  refresh_interval", "containers:")
@@ -80,16 +81,9 @@ class Walk:
         self.chores = Chores(place, self.lldap, self.people, self.plugin.laptop)
         self.first_steps = FirstSteps(place)
         self.teams = TeamSteps(place)
+        self.protections = ProtectionSteps(place)
         self.was_empty = False
         self.uuid_in_the_bin = ""
-
-    @contextmanager
-    def checkout(self, commit):
-        """Yield a folder with the files of `commit`, after making its image available to Pods."""
-        with tempfile.TemporaryDirectory() as folder:
-            run("sh", "-ec", f"git archive {commit} | tar -x -C '{folder}'")
-            self.place.build(folder, commit)
-            yield Path(folder)
 
     def start(self):
         said = self.place.start()
@@ -109,7 +103,7 @@ class Walk:
         """Install the first release with client-side `kubectl apply`, and create 20 users."""
         for name in (PEOPLE, APPS):
             self.place.kubectl("create", "namespace", name)
-        with self.checkout(FIRST_RELEASE) as source:
+        with self.place.checkout(FIRST_RELEASE) as source:
             for part in ("crds", "all-in-one"):
                 text = self.place.kubectl("kustomize", str(source / "deploy" / part))
                 text = text.replace(f"{NAME}:0.1.0", f"{NAME}:{FIRST_RELEASE}")
@@ -244,7 +238,7 @@ class Walk:
         return kept
 
     def third_release(self):
-        with self.checkout(THIRD_RELEASE) as source:
+        with self.place.checkout(THIRD_RELEASE) as source:
             self.operator.kustomize(source=source, image=f"{NAME}:{THIRD_RELEASE}")
         self.people.add_team("recent")
         self.people.declare(
@@ -258,7 +252,7 @@ class Walk:
     def last_release(self):
         """Upgrade through each release, then move an account and a group to the recycle bin."""
         for release in map(COMMITS.get, versions_since("0.3.0")):
-            with self.people.access_stays(), self.checkout(release) as source:
+            with self.people.access_stays(), self.place.checkout(release) as source:
                 self.operator.kustomize(source=source, image=f"{NAME}:{release}", settings=BIN)
         self.people.declare(group("binned"), *BINNED, user("first", passwordPolicy="GenerateOnce"))
         self.lldap.add_member("first2", "binned")
@@ -272,7 +266,7 @@ class Walk:
         with self.people.access_stays(but="first2") as kept:
             self.operator.kustomize(settings=BIN)
             self.people.wait_for_groups({"first2": []})
-        with self.people.access_stays(), self.checkout(LAST_RELEASE) as source:
+        with self.people.access_stays(), self.place.checkout(LAST_RELEASE) as source:
             self.operator.kustomize(source=source, image=f"{NAME}:{LAST_RELEASE}", settings=BIN)
             self.people.declare(*person("rolled-back"))
             assert self.lldap.login("rolled-back", "password of rolled-back")
@@ -295,7 +289,7 @@ class Walk:
         return f"{kept}; {seen}, also what the old version made; access runs in the Pod"
 
     def second_release(self):
-        with self.checkout(SECOND_RELEASE) as source:
+        with self.place.checkout(SECOND_RELEASE) as source:
             self.operator.kustomize(source=source, image=f"{NAME}:{SECOND_RELEASE}")
         self.people.declare(
             group("old", exactMembers=True),
@@ -416,6 +410,7 @@ class Walk:
                 self.place.free_volume()
         finally:
             self.first_steps.close()
+            self.protections.close()
             self.plugin.laptop.close()
             self.place.close()
         return "the cluster is as it was"
@@ -436,8 +431,8 @@ def row(name, step):
 
 def main():
     only = os.environ.get("ONLY", "")
-    if only not in {"", "readme", "teams", "recovery"}:
-        sys.exit(f"ONLY={only} is not supported: use readme, teams or recovery, or omit it")
+    if only not in {"", *PARTS}:
+        sys.exit(f"ONLY={only} is not supported: use one of {', '.join(PARTS)}, or omit it")
     folder = os.environ.get("CLUSTER")
     place = OwnCluster(Path(folder).resolve()) if folder else Place(os.environ["KUBECONFIG"])
     test = Walk(place, int(os.environ.get("USERS") or 600))
@@ -445,11 +440,13 @@ def main():
     parts = {
         "readme": [("the README", test.first_steps.readme)],
         "teams": test.teams.steps(),
+        "protections": test.protections.steps(),
         "recovery": Recoveries(place).steps(),
     }
     all_steps = [
         *parts["readme"],
         *parts["teams"],
+        *parts["protections"],
         *parts["recovery"],
         ("quick start", test.first_steps.quick_start),
         ("three installers", test.first_steps.installers),

@@ -36,6 +36,15 @@ def check_doctor(said):
     return "doctor finds no fault"
 
 
+def install_lldap(place, admin_password):
+    """Install the sample lldap with this password for `admin`, and wait until it runs."""
+    place.apply("-k", "deploy/lldap")
+    server = Installation(place, "lldap", "lldap")
+    keys = ("jwt-secret", "key-seed", "postgres-password")
+    server.create_secret("admin-password", admin_password, *keys)
+    server.wait_rolled_out()
+
+
 class Installation:
     """A Deployment in one namespace of the test cluster, usually the operator's.
 

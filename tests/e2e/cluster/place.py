@@ -5,6 +5,7 @@ import os
 import re
 import subprocess
 import tarfile
+import tempfile
 import time
 from contextlib import closing, contextmanager
 from pathlib import Path
@@ -83,6 +84,14 @@ class Place:
 
     def build(self, source, tag):
         """Do nothing, because an existing cluster must already have the image."""
+
+    @contextmanager
+    def checkout(self, commit):
+        """Yield a folder with the files of `commit`, after making its image available to Pods."""
+        with tempfile.TemporaryDirectory() as folder:
+            run("sh", "-ec", f"git archive {commit} | tar -x -C '{folder}'")
+            self.build(folder, commit)
+            yield Path(folder)
 
     def free_volume(self):
         """Do nothing, because the cluster's storage class reclaims lldap's database volume."""
@@ -194,6 +203,10 @@ def own_size(archive):
         return sum(tar.getmember(layer).size for layer in layers)
 
 
+def _attributes(entry):
+    return {each["name"]: each["value"] for each in entry["attributes"]}
+
+
 class Account(NamedTuple):
     uuid: str
     email: str
@@ -239,6 +252,18 @@ class Lldap:
             )
             for user in self._graphql("{users{id uuid email groups{displayName}}}")["users"]
         }
+
+    def entries(self):
+        """Return all attributes of each account and group by name, including a group's members."""
+        values = "attributes{name value}"
+        found = self._graphql(
+            f"{{users{{id {values}}} groups{{displayName users{{id}} {values}}}}}"
+        )
+        entries = {user["id"]: _attributes(user) for user in found["users"]}
+        for group in found["groups"]:
+            members = sorted(user["id"] for user in group["users"])
+            entries[f"group {group['displayName']}"] = _attributes(group) | {"members": members}
+        return entries
 
     def add_user(self, user, password):
         self._graphql(*webforms.create_user(user, mail=[f"{user}@example.org"]))

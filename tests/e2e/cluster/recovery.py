@@ -14,7 +14,7 @@ import requests
 import yaml
 
 from tests.docs.household import START
-from tests.docs.readme import PASSWORD, follow_default_route
+from tests.docs.readme import PASSWORD, edit_settings, follow_default_route
 from tests.docs.recoveries import BackupPage, StolenLoginPage
 from tests.docs.sections import (
     CHECK_PASSWORD,
@@ -246,10 +246,7 @@ class Drill:
         self._reader.type(f"kubectl apply --server-side {files}")
 
     def _add_cluster_id(self, line):
-        manifest = self._reader.folder / "lldap-operator-settings.yaml"
-        text = manifest.read_text()
-        if not re.search(r"(?m)^  LLDAP_CLUSTER_ID:", text):
-            manifest.write_text(text.replace("\n  LLDAP_URL:", f"\n{line}  LLDAP_URL:"))
+        edit_settings(self._reader.folder, **yaml.safe_load(line))
 
     def _check_lock_out_without_manifest(self):
         """Check the manual's table of what a rebuild does to a lock-out that no manifest has."""

@@ -27,7 +27,7 @@ from tests.docs.sections import (
     TRY_THE_PLUGIN,
     WITH_HELM,
 )
-from tests.e2e.cluster.installation import BASE_DN, IMAGE, NAME, Installation
+from tests.e2e.cluster.installation import BASE_DN, IMAGE, NAME, Installation, install_lldap
 from tests.e2e.cluster.place import Lldap, OwnCluster, wait
 from tests.e2e.cluster.publishing import publish
 from tests.e2e.cluster.reader import Reader
@@ -82,10 +82,7 @@ class FirstSteps:
     @contextmanager
     def _lldap_with_people(self):
         self._place.kubectl("create", "namespace", "auth")
-        self._place.apply("-k", "deploy/lldap")
-        keys = ("jwt-secret", "key-seed", "postgres-password")
-        self._server.create_secret("admin-password", self._password, *keys)
-        self._server.wait_rolled_out()
+        install_lldap(self._place, self._password)
         self._lldap.add_group("family")
         for name, groups in HAND_MADE.items():
             self._lldap.add_user(name, password_of(name))

@@ -16,10 +16,11 @@ from tests.docs.readme import (
     PASSWORD,
     PRODUCTION,
     STEP_4,
+    edit_settings,
     follow_default_route,
     follow_production_page,
 )
-from tests.e2e.cluster.installation import IMAGE, NAME, Installation
+from tests.e2e.cluster.installation import IMAGE, NAME, Installation, install_lldap
 from tests.e2e.cluster.place import Lldap, wait
 from tests.e2e.cluster.population import manifest
 from tests.e2e.cluster.reader import Reader
@@ -28,9 +29,7 @@ from tests.support.docpages import DOCS, blocks
 
 TEAMS = ("production", "preview")
 STAFF = ("ann", "ben", "cleo")
-_PRINT_ID, RESTART, DOCTOR, DELETIONS = (
-    block.text for block in blocks(PRODUCTION) if block.language == "sh"
-)
+RESTART, DOCTOR, DELETIONS = (block.text for block in blocks(PRODUCTION) if block.language == "sh")
 PREFIXES = (DOCS / "examples/tenants/name-prefixes.yaml").read_text()
 READY = '{.status.conditions[?(@.type=="Ready")].reason}'
 
@@ -114,11 +113,7 @@ class TeamSteps:
         ]
 
     def readme(self):
-        server = Installation(self._place, "lldap", "lldap")
-        self._place.apply("-k", "deploy/lldap")
-        keys = ("jwt-secret", "key-seed", "postgres-password")
-        server.create_secret("admin-password", self._password, *keys)
-        server.wait_rolled_out()
+        install_lldap(self._place, self._password)
         self._lldap.add_group("finance")
         for name, group in {"kubernetes": "lldap_admin", "sam": "finance"}.items():
             self._lldap.add_user(name, password_of(name))
@@ -147,17 +142,17 @@ class TeamSteps:
         self._lldap.set_password("kubernetes", password_of("kubernetes"))
         self._reader.type(STEP_4)
 
-        self._edit("LLDAP_ADMIN_USERNAME: kubernetes", "LLDAP_ADMIN_USERNAME: admin")
+        edit_settings(self._reader.folder, LLDAP_ADMIN_USERNAME="admin")
         self._reader.type(STEP_4, 1)
         self._reader.type(RESTART)
         said = self._reader.type(STEP_4, 1)
         assert "LLDAP_ADMIN_USERNAME" in said, said
-        self._edit("LLDAP_ADMIN_USERNAME: admin", "LLDAP_ADMIN_USERNAME: kubernetes")
+        edit_settings(self._reader.folder, LLDAP_ADMIN_USERNAME="kubernetes")
         self._reader.type(RESTART)
         self._reader.type(STEP_4)
         return "with a changed password, and with the username admin before and after a restart"
 
-    def _edit(self, old, new, file="install.yaml"):
+    def _edit(self, old, new, file):
         path = self._reader.folder / file
         text = path.read_text()
         assert text.count(old) == 1, old
@@ -239,13 +234,13 @@ class TeamSteps:
         apply, restart, _wait = RESTART.splitlines()
         plan = DOCTOR.replace("exec", "exec -i").replace("doctor --strict", "plan - < dana.yaml")
         reader.type(DOCTOR)
-        self._edit("LLDAP_ADOPTION: Never", "LLDAP_ADOPTION: IfUnprivileged")
+        edit_settings(reader.folder, LLDAP_ADOPTION="IfUnprivileged")
         reader.type(apply)
         for said in (reader.type(DOCTOR, 1), reader.type(f"{plan.strip()} || true")):
             assert "LLDAP_ADOPTION" in said, said
             assert "rollout restart" in said, said
 
-        self._edit("LLDAP_ADOPTION: IfUnprivileged", "LLDAP_ADOPTON: Never")
+        edit_settings(reader.folder, LLDAP_ADOPTION=None, LLDAP_ADOPTON="Never")
         reader.type(f"{apply}\n{restart}")
         restarts = ("get", "pods", "-o", "jsonpath={..restartCount}")
         wait(lambda: set(self._operator.kubectl(*restarts).split()) != {"0"}, "a crashing Pod")
@@ -253,7 +248,7 @@ class TeamSteps:
         assert "WRONG" in said, said
         assert "LLDAP_ADOPTON" in said, said
 
-        self._edit("LLDAP_ADOPTON: Never", "LLDAP_ADOPTION: Never")
+        edit_settings(reader.folder, LLDAP_ADOPTION="Never", LLDAP_ADOPTON=None)
         reader.type(RESTART)
         reader.type(DOCTOR)
         return "doctor and plan report a forgotten restart; doctor names the mistyped setting"
