@@ -59,7 +59,8 @@ def run(bed: BenchmarkBed, size: int, *, smaller: Sequence[int] = ()) -> Iterato
         settled.wait_until_settled(bed, process, 3)  # A first start creates three built-in groups.
     names: list[str] = []
     for count in (*smaller, size):
-        names += (new := bed.names(count - len(names)))
+        new = bed.names(count - len(names))
+        names += new
         seed_users(bed, managed, new)
         _add_first_names(database, new)
         if count in smaller[-1:]:
