@@ -152,6 +152,7 @@ def test_safeguards_keep_accounts_after_restriction_upgrade_and_new_address(read
     assert run(reader, uuid) == before
 
     restrict_namespaces(reader, reader.shell.folder)
+    upgrade_restricted_operator(reader)
     reader.go(MAINTENANCE, stop="## A new address")
     with lldap.door() as new_address:
         edit_settings(reader.shell.folder, LLDAP_URL=new_address)
@@ -247,6 +248,15 @@ def test_start_page_installation_recovers_from_deleted_namespaces_and_uninstalls
     reader.go(OPTIONS, start="### Uninstall", stop=SWITCH)
     assert "lldap-operator" not in run(reader, WHAT_GOES)
     assert log_in(lldap.lldap, "alice", own_password("alice")).rights() == "admin"
+
+
+def upgrade_restricted_operator(reader):
+    """Upgrade the raw manifest, with the two options that the page names below its commands."""
+    page = DOCS / "run/upgrade.md"
+    (commands,) = (block.text for block in blocks(page) if "-f install.yaml" in block.text)
+    options = re.findall(r"`(-[fl] [^`]+)`", page.read_text())
+    assert len(options) == 2
+    run(reader, commands.replace("-f install.yaml", " ".join(("-f install.yaml", *options))))
 
 
 def run_what_sentences_name(reader):
