@@ -54,7 +54,7 @@ DISABLE = run("disable bob --yes")
 RETAIN = (edit(deletionPolicy="Retain"), delete("bob"))
 NEVER_DECLARED = (*RETAIN, remove_the_file, delete_in_lldap, make_in_the_web_ui)
 WORKS, APPLY, LATER, SCHEMA = "", "lldap adopt bob", "Put a later time", "LldapAttributeSchema"
-ENABLE, RECREATE, ADOPT = "lldap enable", "lldap recreate", "lldap adopt"
+ENABLE, RECREATE, ADOPT = "lldap enable", "/recreate=", "lldap adopt"
 UNPAUSE = "annotate lldapuser bob"
 
 COMMANDS = ("disable bob --yes", "enable bob", "reset-password bob --yes")
@@ -97,6 +97,8 @@ def follow(cli_bed, advice, said):
         cli_bed.must(f"{line} --yes" if line.startswith("disable") else line)
     elif advice == UNPAUSE:
         cli_bed.bed.annotate(USER, "bob", re.search(r"(\S+)-`", said)[1], None)
+    elif advice == RECREATE:
+        cli_bed.bed.annotate(USER, "bob", *re.search(r"(\S+)=(\S+)`", said).groups())
     elif advice == LATER:
         edit(expiresAt="2999-01-01")(cli_bed)
     elif advice == SCHEMA:
