@@ -69,9 +69,23 @@ def bounded(text: str, limit: int = MAX_CONDITION_MESSAGE_BYTES) -> str:
     encoded = escape_controls(text).encode(errors="replace")
     if len(encoded) <= limit:
         return encoded.decode()
-    tail = encoded[_start_of_remedy(encoded, limit) :] if limit >= _SENTENCES else b""
-    end, _ = _enclosing_span(encoded, limit - len(tail) - len(_CUT.encode()))
-    return encoded[:end].decode(errors="ignore") + _CUT + tail.decode(errors="ignore")
+    if limit < _SENTENCES:
+        return _head(encoded, limit) + _CUT
+    remedy = encoded[_start_of_remedy(encoded, limit) :]
+    tail = remedy.decode(errors="ignore")
+    cut = _head(encoded, limit - len(remedy)) + _CUT + tail
+    if cut.count("“") <= cut.count("”"):
+        return cut
+    # Close the quotation that was cut. Otherwise `same_words` would take all later text for a part
+    # of it, and the status would keep an outdated remedy or note.
+    head = _head(encoded, limit - len(remedy) - len("”".encode()))
+    return head + _CUT + ("”" if head.count("“") > head.count("”") else "") + tail
+
+
+def _head(message: bytes, limit: int) -> str:
+    """Return the beginning of a message that fits into `limit` bytes together with an ellipsis."""
+    end, _ = _enclosing_span(message, limit - len(_CUT.encode()))
+    return message[:end].decode(errors="ignore")
 
 
 def _start_of_remedy(message: bytes, limit: int) -> int:

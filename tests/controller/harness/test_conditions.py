@@ -62,7 +62,7 @@ def test_bounded_truncates_long_message_at_character_boundary(text, expected):
     assert bounded(text) == expected
 
 
-@given(st.text(), st.integers(min_value=3, max_value=600))
+@given(st.text(st.characters(exclude_characters="“")), st.integers(min_value=3, max_value=600))
 def test_bounded_keeps_start_and_end_of_any_text_within_byte_limit(text, limit):
     cut = bounded(text, limit)
     assert len(cut.encode()) <= limit
@@ -81,6 +81,14 @@ def test_bounded_keeps_a_command_whole_or_leaves_it_out(stop):
             cut = bounded(f"{'a' * before}{stop}Run {COMMAND} {'b' * after}")
             assert len(cut.encode()) <= 512
             assert "`" not in cut.replace(COMMAND, "")
+
+
+@pytest.mark.parametrize("stop", [". ", ", "])
+def test_bounded_closes_a_quotation_that_it_cuts(stop):
+    for before in range(100, 520):
+        cut = bounded(f"{'a' * before}: “{'q' * 240}”{stop}{'b' * 200}")
+        assert len(cut.encode()) <= 512
+        assert cut.count("“") == cut.count("”")
 
 
 def test_bounded_cuts_a_long_cause_and_keeps_the_sentences_of_the_remedy():

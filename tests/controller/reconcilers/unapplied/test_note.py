@@ -2,7 +2,7 @@
 
 import pytest
 
-from controller.harness import MAX_CONDITION_MESSAGE_BYTES, Resource, ready_of
+from controller.harness import MAX_CONDITION_MESSAGE_BYTES, Resource, quoted, ready_of
 from controller.reconcilers.unapplied.note import add_note
 from tests.controller.reconcilers.unapplied.obstacles import (
     address_is_taken,
@@ -94,8 +94,9 @@ def test_object_that_may_not_adopt_its_account_does_not_say_that_a_change_waits(
     assert "this object changes nothing" in world.message(USER)
 
 
-def with_note(message, changes):
-    resource = Resource({"metadata": {}})
+def with_note(message, changes, stored=""):
+    recorded = {"conditions": [{"type": "Ready", "message": stored}]}
+    resource = Resource({"metadata": {}, "status": recorded})
     resource.status["conditions"] = [{"type": "Ready", "message": message}]
     add_note(resource, changes)
     noted = ready_of(resource.status)["message"]
@@ -115,3 +116,12 @@ def test_note_shortens_the_cause_of_a_full_message_but_not_its_remedy():
     remedy = "Run `kubectl get lldapuser kim`"
     message = with_note(f"{'x' * 475}. {remedy}", ["the lock-out", "the expiry"])
     assert message.endswith(f"x… {remedy}. Not applied to lldap yet: the lock-out, and 1 more")
+
+
+def test_note_follows_the_changes_when_the_limit_cuts_a_quotation_in_the_message():
+    """A webhook's long explanation is cut, and the manifest then disables the user too."""
+    error = f"{'x' * 200} refuses that: {quoted('y' * 240)}. Change the object as it demands"
+    removal = f"the removal from {'g' * 60}"
+    stored = with_note(error, [removal])
+    assert "the lock-out" in with_note(error, ["the lock-out", removal], stored)
+    assert "y…” Change the object" in stored
