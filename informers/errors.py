@@ -180,7 +180,8 @@ class StatusError(ApiFailure):
         if self.intercepted:
             said = describe_interception(f"HTTP {self.code}")
         elif self.is_secret_write and (denial := self.denial):
-            said += f" (denied by the {denial.kind} {denial.name})"
+            # A webhook can put its explanation into `reason` too.
+            said = f"{self.code} (denied by the {denial.kind} {denial.name})"
         elif self.is_secret_write or (self.code in _QUOTING and not self.denial):
             fields = dict.fromkeys(str(c["field"]) for c in self.causes if c.get("field"))
             said += f" ({', '.join(fields)})" if fields else ""

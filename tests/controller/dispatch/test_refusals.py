@@ -61,6 +61,7 @@ CAUSES = {
     "policy, 413": ((413, "RequestEntityTooLarge", POLICY), DENIED, "policy team-label", "owner"),
     "webhook, 400": ((400, "", WEBHOOK), DENIED, "webhook check.example.org", "owner"),
     "webhook, 403": ((403, "", WEBHOOK), DENIED, "webhook check.example.org", "owner"),
+    "webhook's reason": ((403, ECHO, WEBHOOK), DENIED, "webhook check.example.org", "owner"),
     "webhook, 409": ((409, "Conflict", WEBHOOK), DENIED, "webhook check.example.org", "owner"),
     "webhook, 500": ((500, "", WEBHOOK), UNAVAILABLE, "webhook check.example.org", "owner"),
     "webhook down": ((500, "InternalError", DOWN), UNAVAILABLE, "reach the admission", "repair"),
