@@ -6,6 +6,8 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 
 from controller.access.cacheview import CacheView
+from controller.access.decision import decide_all
+from controller.access.facts import AccountFacts
 from controller.access.generated import is_generated
 from controller.access.grants import Source
 from controller.access.lockout import seems_locked_out
@@ -13,6 +15,7 @@ from controller.access.plan import AccessPlan, plan_access
 from controller.access.privileges import gives_privileges, owner_state_of
 from controller.access.specs import allows, exempts, group_name_of, is_exact
 from controller.access.verdict import Cause, Decision, Evaluation, GrantState, Verdict
+from controller.api import DeletionPolicy
 from controller.harness import Resource
 from controller.kubernetes.resource import expiry_of, has_expired, is_suspended
 from controller.ownership.adoption import last_owner
@@ -131,7 +134,10 @@ def _rows_of(view: CacheView, user: User) -> list[tuple[int | None, Row]]:
     named = [g for g in (mirror.group_by_name(group_name_of(m)) for m in memberships) if g]
     if any(each.id not in plan.facts.groups for each in named):
         plan = plan_access(view, user, [*(each.group for each in plan.decisions), *named])
-    ends = _ends(view, plan, memberships)
+    joined = view.groups(plan.account.group_ids)
+    emptied = {each.id: end for each in joined if (end := _deletion_end(view, each))}
+    ends = _ends(view, plan, memberships, emptied)
+    user_end = _deletion_end(view, user)
     state = _state(user)
     rows: list[tuple[int | None, Row]] = []
     for decision in plan.decisions:
@@ -139,15 +145,19 @@ def _rows_of(view: CacheView, user: User) -> list[tuple[int | None, Row]]:
         is_member = group.id in plan.account.group_ids
         is_asked = any(each.state is GrantState.ACTIVE for each in decision.evaluations)
         if is_member or (is_asked and not plan.account.disabled):
-            delays = _delay_ends(user, group) if is_member else {}
+            reasons = list(dict.fromkeys(_reasons(plan, decision)))
+            if user_end:
+                reasons.append("the user can still log in until the deletion takes effect")
+            if group.id in emptied:
+                reasons.append("the group keeps its members until its deletion takes effect")
             row = Row(
                 user=user.id,
                 user_state=state,
                 group=group.display_name,
                 group_state=_state(group),
                 is_member=is_member,
-                reasons=(*dict.fromkeys(_reasons(plan, decision)), *delays),
-                until=min(filter(None, [ends.get(group.id), *delays.values()]), default=None),
+                reasons=tuple(reasons),
+                until=min(filter(None, [ends.get(group.id), user_end]), default=None),
             )
             rows.append((group.id, row))
     if not plan.account.disabled:
@@ -209,42 +219,60 @@ def _why_refused(view: CacheView, group: Group | None, sources: list[Resource]) 
 
 
 def _ends(
-    view: CacheView, plan: AccessPlan, memberships: list[Resource]
+    view: CacheView,
+    plan: AccessPlan,
+    memberships: list[Resource],
+    emptied: dict[int, datetime.datetime],
 ) -> dict[int, datetime.datetime]:
     """Return the time at which the account will leave each group, by group id.
 
-    The memberships are evaluated again at each future `expiresAt` of the LldapUser and its
+    `emptied` has the time at which each deleted group loses its members. The memberships are
+    evaluated again at each of these times, and at each future `expiresAt` of the LldapUser and its
     LldapMemberships. Groups that the account never leaves, or has to leave now, are omitted.
     """
     account = plan.account
     groups = [each.group for each in plan.decisions]
     objects = [*memberships, *filter(None, [account.owner])]
-    expiries = {expiry_of(each) for each in objects}
+    expiries = {each for each in map(expiry_of, objects) if each and each > view.now}
     leaving = {each.group.id for each in plan.decisions if each.verdict is Verdict.LEAVE}
     ends: dict[int, datetime.datetime] = {}
-    for moment in sorted(each for each in expiries if each and each > view.now):
-        for each in plan_access(replace(view, now=moment), account.user, groups).decisions:
-            if each.verdict is Verdict.LEAVE and each.group.id not in leaving:
+    for moment in sorted({*expiries, *emptied.values()}):
+        gone = {group_id for group_id, end in emptied.items() if end <= moment}
+        later = plan_access(replace(view, now=max(moment, view.now)), account.user, groups)
+        facts = _without_inclusions(later.facts, gone)
+        for each in decide_all(facts, (group.id for group in groups)):
+            has_left = each.verdict is Verdict.LEAVE or each.group.id in gone
+            if has_left and each.group.id not in leaving:
                 ends.setdefault(each.group.id, moment)
     return ends
 
 
-def _delay_ends(user: User, group: Group) -> dict[str, datetime.datetime]:
-    """Return when the recycle bin will end this membership, by the remark for the row's reasons.
+def _without_inclusions(facts: AccountFacts, group_ids: set[int]) -> AccountFacts:
+    """Return the facts as they would be if no group included the groups with these ids."""
+    groups = {}
+    for key, group in facts.groups.items():
+        kept = tuple(each for each in group.inclusions if each.group.id not in group_ids)
+        groups[key] = replace(group, inclusions=kept)
+    return replace(facts, groups=groups)
 
-    That happens at the lock-out of the deleted account or group. A held deletion has no such time,
-    unless the account has an expiry.
+
+def _deletion_end(view: CacheView, entry: Entry) -> datetime.datetime | None:
+    """Return when the deletion of its object ends the access of an account or group, or None.
+
+    That is the end of the deletion delay. A held deletion has no such time, unless the account has
+    an expiry. Without a recycle bin, the object stays Terminating during the delay.
     """
-    remarks: list[tuple[Entry, str]] = [
-        (user, "the user can still log in until the lock-out"),
-        (group, "the deleted group keeps its members until it is emptied"),
-    ]
-    ends = {}
-    for entry, remark in remarks:
-        state = recycle_state(entry)
-        if state and not state.is_locked_out and (state.expires_at or not state.held):
-            ends[remark] = state.lock_out_at
-    return ends
+    if state := recycle_state(entry):
+        has_end = not state.is_locked_out and (state.expires_at or not state.held)
+        return state.lock_out_at if has_end else None
+    delay = view.settings.deletion_delay_seconds
+    owner = view.owner(entry) if delay and not view.settings.recycle_bin_seconds else None
+    if owner is None or not owner.deleting or is_suspended(owner):
+        return None
+    if view.ownership.deletion_policy(owner, entry) is DeletionPolicy.RETAIN:
+        return None
+    deleted_at = datetime.datetime.fromisoformat(owner.metadata["deletionTimestamp"])
+    return deleted_at + datetime.timedelta(seconds=delay)
 
 
 def _reasons(plan: AccessPlan, decision: Decision) -> Iterator[str]:

@@ -21,7 +21,7 @@ from tests.controller.reconcilers.recyclebin.helpers import purge
 from tests.support import planning
 from tests.support.access import groups_of
 from tests.support.accounts import attributes
-from tests.support.commandline import BedServers
+from tests.support.commandline import BedServers, settings_of
 from tests.support.directory import Directory
 from tests.support.docsetups import ONE_ADMIN, reconciler_settings
 from tests.support.kubebed import status_answer
@@ -334,11 +334,48 @@ def test_access_shows_end_of_deletion_delay_but_no_end_for_held_deletion(bed):
     wait(bed)
     ends = {name: format_time(state.lock_out_at) for name, (_, state) in in_bin(bed).items()}
     assert (rows()["ann"]["until"], rows()["ben"]["until"]) == (ends["ann"], ends["staff"])
-    assert "the user can still log in until the lock-out" in rows()["ann"]["reasons"]
+    assert "the user can still log in until the deletion takes effect" in rows()["ann"]["reasons"]
     bed.delete(USER, "ben")
     bed.delete(USER, "cem")
     wait(bed)
     assert [each["until"] for each in rows().values()] == [None] * 3
+
+
+@pytest.mark.parametrize("has_bin", [True, False], ids=["recycle bin", "delay only"])
+def test_access_shows_when_deletions_end_direct_and_included_memberships(bed, has_bin):
+    """`all` includes `staff` through `office`. Only cem is in `all` for another reason too."""
+    no_bin = {"LLDAP_RECYCLE_BIN_SECONDS": "0", "LLDAP_MASS_DELETION_THRESHOLD": "0"}
+    settings = {} if has_bin else no_bin
+    restart(bed, **settings)
+    including = [group("office", includeGroups=["staff"]), group("all", includeGroups=["office"])]
+    planning.apply(bed, [*including, person("cem", groups=["staff", "all"])])
+    wait(bed, 100)
+
+    def delete(kind, name):
+        bed.delete(kind, name)
+        bed.settle()
+        end = bed.clock.now() + datetime.timedelta(minutes=5)
+        wait(bed, 100)
+        return pytest.approx(end.timestamp(), abs=2)
+
+    def ends():
+        environ = ONE_ADMIN | settings_of(bed) | settings
+        rows = json.loads(command(bed, "access", "--output", "json", environ=environ)[1])
+        return {
+            (each["user"], each["group"]): datetime.datetime.fromisoformat(until).timestamp()
+            for each in rows
+            if (until := each["until"])
+        }
+
+    user_end = delete(USER, "ann")
+    group_end = delete(GROUP, "staff")
+    assert ends() == {
+        **{("ann", each): user_end for each in ("staff", "office", "all")},
+        **{("ben", each): group_end for each in ("staff", "office", "all")},
+        **{("cem", each): group_end for each in ("staff", "office")},
+    }
+    wait(bed, 220)
+    assert [set(groups_of(bed, each)) for each in ("ben", "cem")] == [set(), {"all"}]
 
 
 def test_plan_warns_when_user_is_disabled_in_cluster_but_not_in_manifest(bed):
