@@ -84,6 +84,15 @@ class Transfers:
         namespace, _, name = key.rpartition("/")
         return Invitation(self._settings.instance, namespace, name)
 
+    def invitation_to_leave(self, owner: Resource, entry: Entry) -> Invitation | None:
+        """Return the invitation that the entry gets if it is retained, or None.
+
+        If the named successor does not exist, a paused object may be next in line. An invitation
+        would keep that object from taking the entry when it is resumed, so there is none then.
+        """
+        keys = {each.key for each in self.successor_candidates(owner, entry)}
+        return None if keys and successor_key(owner) not in keys else self.invitation(owner)
+
     def may_inherit(self, owner: Resource, entry: Entry, candidate: Resource) -> bool:
         """Return whether the candidate's namespace and name allow it to succeed `owner`.
 

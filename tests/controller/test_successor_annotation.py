@@ -2,7 +2,7 @@
 
 import pytest
 
-from controller.api import DRY_RUN_ANNOTATION
+from controller.api import DRY_RUN_ANNOTATION, PAUSED_ANNOTATION
 from controller.api.names import SUCCESSOR_ANNOTATION
 from controller.configuration.values import Adoption
 from tests.support.bed import Bed
@@ -104,6 +104,23 @@ def test_object_in_dry_run_does_not_hold_up_a_deletion_with_a_stale_annotation()
     carol(bed, "team-a/carol", "team-a/gone")
     carol(bed, "team-a/carol-2", annotations={DRY_RUN_ANNOTATION: "true"})
     delete(bed, "team-a/carol")
+
+
+@pytest.mark.parametrize("policy", ["Delete", "Retain"])
+@pytest.mark.parametrize(
+    ("named", "paused"), [("team-a/gone", "team-a/carol-2"), ("team-b/carol", "team-b/carol")]
+)
+def test_paused_object_that_is_next_in_line_gets_the_account_when_resumed(named, paused, policy):
+    bed = Bed(adoption=Adoption.NEVER)
+    carol(bed, "team-a/carol", named, deletionPolicy=policy)
+    bed.lldap.set_password("carol", OWN_PASSWORD)
+    carol(bed, paused, annotations={PAUSED_ANNOTATION: "true"})
+    bed.delete(USER, "carol")
+    bed.run(2)
+    carol(bed, paused, annotations={PAUSED_ANNOTATION: "false"})
+    bed.run(60, step=20)
+    assert owner(bed) == paused
+    assert bed.login("carol", OWN_PASSWORD) == 200
 
 
 def test_retained_account_waits_for_a_late_successor_which_says_that_it_would_keep_it():

@@ -59,7 +59,7 @@ class DeletionFacts:
     An object in dry-run is a candidate only if the successor annotation names it.
     """
     invitation: Invitation | None = None
-    """The object that the successor annotation names, or None without that annotation."""
+    """The invitation for the named successor that a retained entry gets, or None."""
     retains: bool = False
     """Whether the account or group must stay in lldap.
 

@@ -186,7 +186,7 @@ class EntryDeletion:
             suspended_groups=suspended if len(suspended) == len(owners) else (),
             successor=next(filter(can_inherit, successor_candidates), None),
             suspended_successors=tuple(filter(is_suspended, successor_candidates)),
-            invitation=self.transfers.invitation(resource),
+            invitation=self.transfers.invitation_to_leave(resource, entry),
             retains=self.ownership.deletion_policy(resource, entry) is DeletionPolicy.RETAIN,
             says_retain=says_retain(resource),
             has_recycle_bin=self.settings.recycle_bin_seconds > 0,
@@ -313,9 +313,8 @@ class EntryDeletion:
         return frozenset(recorded or made)
 
     def _retain(self, resource: Resource, entry: Entry) -> None:
-        self.owners.disown(
-            resource, entry, self.transfers.invitation(resource), self.bin.counted_at(resource)
-        )
+        invitation = self.transfers.invitation_to_leave(resource, entry)
+        self.owners.disown(resource, entry, invitation, self.bin.counted_at(resource))
         self.directory.reread(entry)
         self.bin.enqueue_deleted_with(resource)
         note = f"{describe_entry(entry)} stays in lldap, unmanaged"

@@ -431,7 +431,7 @@ class UserDeletion:
         groups = view.groups(view.mirror.groups_of(str(user.id)))
         names = list_names([each.display_name for each in groups], 20) or "no group"
         advice = "To end that, apply the object again with disabled: true, or run "
-        if successor := self.entries.transfers.invitation(resource):
+        if successor := self.entries.transfers.invitation_to_leave(resource, user):
             advice = (
                 f"It is kept for LldapUser {successor.key}, so create that object. Only if the "
                 "person has left instead, run "
