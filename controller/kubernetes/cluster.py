@@ -133,6 +133,13 @@ class ClusterId:
                 return self._later(str(error))
             if self.value is None:
                 self.mistake = _unreadable(error)
+            else:
+                _LOG.info(
+                    "the namespace kube-system cannot be read (%s), so its uid counts as another "
+                    "cluster's id. If this operator has ever run without LLDAP_CLUSTER_ID, list "
+                    "that uid in LLDAP_DEAD_CLUSTERS",
+                    error,
+                )
         except ApiFailure as error:
             return self._later(str(error))
         self.value = self.value or self.default

@@ -330,6 +330,22 @@ def test_copy_of_a_cluster_with_another_chosen_id_cannot_delete_the_originals_ac
     assert groups_of(bed, "bob") == ALL_GROUPS
 
 
+def test_membership_that_a_copy_has_deleted_stays_in_the_original_and_loses_its_mark(bed):
+    """The copy marks the original's grant as ended, because it may be its own former grant."""
+    restart(bed, NEW)
+    before = stored_values(bed.operator.mirror.user("bob"))
+    snapshot = bed.get(MEMBERSHIP, "bob-chess")
+    restart(bed, {"cluster": "copy"})
+    bed.delete(MEMBERSHIP, "bob-chess")
+    wait(bed)
+    assert groups_of(bed, "bob") == ALL_GROUPS
+    assert stored_values(bed.operator.mirror.user("bob")) != before
+    bed.apply(MEMBERSHIP, "bob-chess", snapshot["spec"], bed.home)
+    restart(bed, NEW)
+    assert groups_of(bed, "bob") == ALL_GROUPS
+    assert set(before) - {"revision 1"} <= set(stored_values(bed.operator.mirror.user("bob")))
+
+
 def test_chosen_cluster_id_is_replaced_once_dead_clusters_lists_it(bed):
     restart(bed, NEW)
     restart(bed, {"cluster": "office", "dead_clusters": frozenset({"home"})})

@@ -71,7 +71,7 @@ def describe_former_grant(view: CacheView, resource: Resource) -> str:
                 return (
                     f"lldap has this membership under the cluster id {each.author.cluster}. If "
                     "that is a former id of this cluster, have an admin add it to "
-                    "LLDAP_DEAD_CLUSTERS, which ends the membership"
+                    "LLDAP_DEAD_CLUSTERS, so that the operator can end the membership"
                 )
     return ""
 

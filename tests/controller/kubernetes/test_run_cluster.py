@@ -69,11 +69,13 @@ def test_configured_cluster_id_waits_for_the_default_id():
     assert (cluster.value, cluster.default, cluster.check()) == ("home", "1234", None)
 
 
-def test_configured_cluster_id_needs_no_permission_to_read_kube_system():
+def test_configured_cluster_id_needs_no_permission_to_read_kube_system(caplog):
+    caplog.set_level("INFO", "controller.cluster")
     forbidden = StatusError(403, "Forbidden", body_is_status=True)
     cluster = ClusterId("home", Mock(get=Mock(side_effect=[forbidden])))
     assert cluster.step() == FOREVER
     assert (cluster.value, cluster.default, cluster.mistake) == ("home", None, None)
+    assert "list that uid in LLDAP_DEAD_CLUSTERS" in caplog.text
     assert cluster.check() is None
 
 
