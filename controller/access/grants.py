@@ -1,9 +1,16 @@
 """Parses and formats the record of grants, which is the account's attribute kubernetes-grants.
 
-A grant is one cause for which the account is in a group. The attribute has one value for each
-grant, with the fields of `Grant` in their order, except the author. Values that begin with `author`
-say which operator recorded which grants. The value `revision` is a counter that reveals a restored
-database. Unknown values are kept and ignored. docs/adr/0004-grants.md describes the format.
+A grant is one cause for which the account is in a group. docs/adr/0004-grants.md explains why the
+record is kept in lldap. The attribute has three kinds of value:
+
+- `groups 7 <uuid> given local people - - "wiki"` is one grant. Its words are the fields of `Grant`
+  in their order, except the author. The two flags are written as `given` or `found`, and as
+  `shared` or `local`. `-` stands for an empty word.
+- `author <cluster> <instance> 7:1a2b3c ...` says that this operator recorded the listed grants.
+  Each grant is identified by its group's id and a digest.
+- `revision 3` is a counter that reveals a restored database.
+
+Unknown values are kept and ignored, as version 0.2 does too.
 """
 
 import enum
@@ -62,6 +69,11 @@ class Grant:
 
     That is the case if the group had an LldapGroup outside the namespace that asked for the
     membership. In a grant that was inferred from an LldapMembership, it can be false even then.
+
+    The flag does not say whether a namespace is allowed, because the group's current LldapGroup
+    decides that. It only distinguishes two cases: a namespace was removed from allowedNamespaces,
+    or the group has moved to another namespace. The difference matters after an upgrade and after
+    a change of LLDAP_VIRTUAL_GROUP_NAMESPACE, because neither may remove a member.
     """
     namespace: str = ""
     """The namespace of the object that asked for the membership."""
