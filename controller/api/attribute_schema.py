@@ -22,6 +22,10 @@ from controller.api.shared import (
     status,
 )
 
+_RESERVED: Final = "the operator itself uses " + ", ".join(
+    (OWNER_ATTRIBUTE, GRANTS_ATTRIBUTE, PASSWORD_ATTRIBUTE, *DELETION_ATTRIBUTES)
+)
+
 _INSTEAD: Final = "lldap cannot change an attribute, create one of another name instead"
 
 
@@ -90,24 +94,28 @@ _SPEC: Final = Object(
             expression=f"self.attributeName.lowerAscii() != '{OWNER_ATTRIBUTE}'",
             holds=lambda spec: spec["attributeName"].lower() != OWNER_ATTRIBUTE,
             message="the operator records owners in the attribute of this name: choose another",
+            summary=_RESERVED,
         ),
         Rule(
             field="attributeName",
             expression=f"self.attributeName.lowerAscii() != '{GRANTS_ATTRIBUTE}'",
             holds=lambda spec: spec["attributeName"].lower() != GRANTS_ATTRIBUTE,
             message="the operator records its grants in the attribute of this name: choose another",
+            summary=_RESERVED,
         ),
         Rule(
             field="attributeName",
             expression=f"self.attributeName.lowerAscii() != '{PASSWORD_ATTRIBUTE}'",
             holds=lambda spec: spec["attributeName"].lower() != PASSWORD_ATTRIBUTE,
             message="the operator keeps its password record under this name: choose another",
+            summary=_RESERVED,
         ),
         Rule(
             field="attributeName",
             expression=f"!(self.attributeName.lowerAscii() in {cel_list(DELETION_ATTRIBUTES)})",
             holds=lambda spec: spec["attributeName"].lower() not in DELETION_ATTRIBUTES,
             message="the operator records deletions under this name: choose another",
+            summary=_RESERVED,
         ),
     ),
 )

@@ -27,7 +27,7 @@ _INTERNAL_STATUS: Final = frozenset(
 
 
 def kind_page(kind: Kind) -> str:
-    """Return a kind's reference page, with an example, its fields, its rules and its columns."""
+    """Return a kind's reference page, with an example, its fields and its rules."""
     parts = [
         f"# {kind.kind}",
         kind.description,
@@ -39,8 +39,6 @@ def kind_page(kind: Kind) -> str:
         "## status",
         "The operator writes the status. Scripts should rely on the [conditions](reasons.md).",
         *_status(kind),
-        "## Columns of `kubectl get`",
-        *_columns(kind),
     ]
     return "\n\n".join(parts) + "\n"
 
@@ -87,6 +85,9 @@ def _names(kind: Kind) -> str:
         ("finalizer", f"`{kind.finalizer}`"),
         ("labels and annotations", "[Labels and annotations](metadata.md)"),
     ]
+    if kind.selectable:
+        fields = ", ".join(f"`{path.removeprefix('.')}`" for path in kind.selectable)
+        rows.append(("fields for `--field-selector`", f"{fields}, from Kubernetes 1.31 on"))
     return table(("", ""), rows)
 
 
@@ -195,21 +196,3 @@ def _rules(kind: Object) -> list[str]:
         if lines
         else []
     )
-
-
-def _columns(kind: Kind) -> Iterator[str]:
-    """Yield the Markdown paragraphs that describe a kind's columns in `kubectl get`.
-
-    As with the status, a column that LldapUser also has is only linked to the LldapUser page.
-    """
-    of_user = () if kind is LLDAP_USER else LLDAP_USER.columns
-    if shared := [each.name for each in kind.columns if each in of_user]:
-        link = "[LldapUser](lldapuser.md#columns-of-kubectl-get)"
-        yield f"These columns are as in an {link}: {', '.join(shared)}."
-    own = (each for each in kind.columns if each not in of_user)
-    rows = [(_column_name(each.name, each.priority), f"`{each.path}`") for each in own]
-    yield table(("column", "shows"), rows)
-
-
-def _column_name(name: str, priority: int) -> str:
-    return f"{name} (with `-o wide`)" if priority else name

@@ -47,7 +47,8 @@ CONFIGURATION_HEAD = """# Configuration
 
 Set these as environment variables, or as flags of `lldap-operator run`. A flag overrides its
 variable, and an empty variable counts as not set. If a setting is wrong, the operator reports all
-mistakes and exits with code 2.
+mistakes and exits with code 2. [Settings](../run/settings.md) shows how to change them in a
+cluster.
 
 - Booleans are `true`, `yes`, `on` or `1`, and `false`, `no`, `off` or `0`. Letter case is ignored,
   also in choices such as `Always`.
