@@ -8,7 +8,6 @@ from tests.support.docpages import DOCS, blocks
 PRODUCTION = DOCS / "run/production.md"
 SETTINGS_FILE = "lldap-operator-settings.yaml"
 _ADMINS = DOCS / "guides/admins.md"
-_APPLY = "**4. Save your settings, and apply both files.**"
 _FILES = {block.file: block.text for block in blocks(README) if block.file}
 PASSWORD = next(yaml.safe_load_all(_FILES["dana.yaml"]))["stringData"]["password"]
 SETTINGS = yaml.safe_load(_FILES[SETTINGS_FILE])["data"]
@@ -20,17 +19,9 @@ SETTINGS = yaml.safe_load(_FILES[SETTINGS_FILE])["data"]
 """The commands that apply the settings file and restart the operator."""
 
 
-def follow_default_route(reader, folder, image=""):
-    """Run the README's commands in `folder`, up to the section on the setup for one admin.
-
-    `image` replaces the image that the README's command has written into install.yaml.
-    """
-    reader.go(README, stop=_APPLY)
-    if image:
-        manifest = folder / "install.yaml"
-        before, rest = manifest.read_text().split("image: registry.example.org/lldap-operator:")
-        manifest.write_text(f"{before}image: {image}\n" + rest.partition("\n")[2])
-    reader.go(README, start=_APPLY, stop=ONE_ADMIN_ROUTE)
+def follow_default_route(reader):
+    """Run the README's commands, up to the section on the setup for one admin."""
+    reader.go(README, stop=ONE_ADMIN_ROUTE)
 
 
 def edit_settings(folder, **values):

@@ -83,7 +83,7 @@ def try_the_plugin(reader):
 @pytest.mark.short
 def test_readme_steps_lead_from_install_yaml_to_a_login_and_working_examples(reader):
     """The operator runs with the token of its service account, so only its Roles apply."""
-    follow_default_route(reader, reader.shell.folder)
+    follow_default_route(reader)
     lldap = reader.nodes.lldap
     groups = log_in(lldap.lldap, "dana", PASSWORD).data('{user(userId: "dana") {groups {id}}}')
     assert len(groups["user"]["groups"]) == 1
@@ -139,7 +139,7 @@ def test_each_installer_installs_the_defaults_on_which_the_index_example_works(r
 
 
 def test_safeguards_keep_accounts_after_restriction_upgrade_and_new_address(reader):
-    follow_default_route(reader, reader.shell.folder)
+    follow_default_route(reader)
     lldap = reader.nodes.lldap
     uuid = "kubectl -n people get lldapuser dana -o jsonpath={.status.uuid}"
     before = run(reader, uuid)

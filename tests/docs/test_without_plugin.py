@@ -183,7 +183,7 @@ def test_each_way_without_the_plugin_works_on_the_readme_installation(tmp_path):
     """Commands in the Pod use the token of its service account, so only its Roles apply."""
     with new_cluster() as cluster, cluster_walk(cluster, tmp_path) as reader:
         (tmp_path / NO_PLUGIN).touch()
-        follow_default_route(reader, reader.shell.folder)
+        follow_default_route(reader)
         engineer = Engineer(reader)
         for check in WITH_THE_DEFAULTS.values():
             check(engineer)

@@ -86,7 +86,7 @@ class ProtectionSteps:
         for name in ("kubernetes", "sam"):
             self._lldap.add_user(name, password_of(name))
         self._lldap.add_member("kubernetes", "lldap_admin")
-        follow_default_route(self._reader.check_out(), self._reader.folder, image=IMAGE)
+        follow_default_route(self._reader.check_out())
         assert self._lldap.login("dana", PASSWORD), "dana cannot log in"
         self._team.move_in()
         self._place.kubectl("create", "namespace", WATCHED_TEAMS[1])

@@ -132,7 +132,7 @@ class Drill:
             # As the Quick start says, --strict fails because lldap has no human admin yet. The
             # drill creates none, so that no recovery can depend on one.
             reader.replacements["doctor --strict"] = "doctor"
-            follow_default_route(reader, reader.folder, image=IMAGE)
+            follow_default_route(reader)
             return
         reader.go(START, stop=WITH_HELM)
         page, section = INSTALLERS["raw manifest"]

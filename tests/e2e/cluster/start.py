@@ -27,7 +27,7 @@ from tests.docs.sections import (
     TRY_THE_PLUGIN,
     WITH_HELM,
 )
-from tests.e2e.cluster.installation import BASE_DN, IMAGE, NAME, Installation, install_lldap
+from tests.e2e.cluster.installation import BASE_DN, NAME, Installation, install_lldap
 from tests.e2e.cluster.place import Lldap, OwnCluster, wait
 from tests.e2e.cluster.publishing import publish
 from tests.e2e.cluster.reader import Reader
@@ -116,7 +116,7 @@ class FirstSteps:
         """Install install.yaml as the README says, log in, scrape both replicas, and fail over."""
         with self._lldap_with_people():
             reader, before = self._reader(), self._lldap.content()
-            follow_default_route(reader, reader.folder, image=IMAGE)
+            follow_default_route(reader)
             assert self._lldap.login("dana", PASSWORD), "dana cannot log in"
             assert self._lldap.binds(f"uid=dana,ou=people,{BASE_DN}", PASSWORD), "dana cannot bind"
             assert self._lldap.content()["dana"].groups == ["engineering"]

@@ -20,7 +20,7 @@ from tests.docs.readme import (
     follow_default_route,
     follow_production_page,
 )
-from tests.e2e.cluster.installation import IMAGE, NAME, Installation, install_lldap
+from tests.e2e.cluster.installation import NAME, Installation, install_lldap
 from tests.e2e.cluster.place import Lldap, wait
 from tests.e2e.cluster.population import manifest
 from tests.e2e.cluster.reader import Reader
@@ -118,7 +118,7 @@ class TeamSteps:
         for name, group in {"kubernetes": "lldap_admin", "sam": "finance"}.items():
             self._lldap.add_user(name, password_of(name))
             self._lldap.add_member(name, group)
-        follow_default_route(self._reader.check_out(), self._reader.folder, image=IMAGE)
+        follow_default_route(self._reader.check_out())
         assert self._lldap.login("dana", PASSWORD), "dana cannot log in"
         holder = self._operator.holder()
         leader = self._operator.leader()
