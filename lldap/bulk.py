@@ -6,7 +6,8 @@ directory is read in one request. Any other directory is read in these steps:
 
 1. Read the known accounts by id, about 100 in each request.
 2. Search for the ids of the other accounts (see `lldap.search`), and read those in the same way.
-3. Read the groups and the schema.
+3. Read the groups and the schema. They come last, so that the list of groups is not older than any
+   account's memberships. No other query shows a new group that has no members.
 
 The result is no snapshot. But each account comes whole, with its groups, from a single response,
 and a known account is missing only if lldap did not find its id. If a request fails, the whole
@@ -203,15 +204,18 @@ class BulkReader:
     def _read_first(self, known: set[str]) -> _Listed:
         """Read a directory of unknown size, whose accounts may all be unknown and have photos.
 
-        The search for unknown accounts goes through all groups that are not built in. It is
-        followed by a second search, which finds the accounts that changed their groups meanwhile.
+        lldap cannot count accounts, and any one group may have thousands of members. So the search
+        for unknown accounts goes through all groups that are not built in, even if the directory
+        turns out to be small. That search misses an account that changes its groups meanwhile. Both
+        `_read_together` and `_read_in_steps` end by asking for all other accounts, and find it.
         """
         groups = understood("directory", responses.listed_groups, self._groups_and_schema())
         custom = [each.id for each in groups if group_key(each.display_name) not in BUILT_IN_GROUPS]
-        # The search needs the groups of the known accounts, unless it can exclude them all by id.
-        unread = sorted(known) if len(known) <= _UNSIZED_USERS else []
-        users = [] if unread else list(self._list_in_growing_batches(sorted(known)))
-        unread += search(self._states.matching, users, groups=custom, skipped=unread)
+        # A few known accounts are excluded from the search by id, and are read later with the rest.
+        # Many known accounts are read first, because the search excludes them by their groups.
+        skipped = sorted(known) if len(known) <= _UNSIZED_USERS else []
+        users = list(self._list_in_growing_batches(sorted(known.difference(skipped))))
+        unread = skipped + search(self._states.matching, users, groups=custom, skipped=skipped)
         is_small = len(users) + len(unread) <= _UNSIZED_USERS
         if is_small and not self._was_cut_off and (found := self._read_together(known, users)):
             return found

@@ -5,6 +5,12 @@ accounts would block lldap for seconds in a large directory. Its time grows with
 accounts that it returns, and with the square of the ids that it excludes. So the search asks for
 the other members of one group after another, and then for the accounts in none of those groups.
 
+At the first read, any group may have many unknown members, so the caller names the groups that must
+be searched. A later read knows nearly all accounts, and searches only as many groups as it needs to
+shorten the list of excluded ids. For example, take 2,000 known accounts in four departments of 500.
+The search asks for the other members of one department, and then of a second one. Its last request
+excludes those two departments by group, and the remaining 1,000 accounts by id.
+
 The search misses an account that moves, between two requests, to a group that has already been
 searched. Its result therefore never shows that an account is gone. Only a request by id does.
 """
