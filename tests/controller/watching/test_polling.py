@@ -20,7 +20,8 @@ def bed():
     return PollingBed()
 
 
-def test_lock_out_runs_between_two_requests_of_a_poll_and_survives_that_poll(bed, monkeypatch):
+@pytest.mark.parametrize("is_resync", [False, True])
+def test_lock_out_runs_between_two_requests_of_a_read_and_survives_it(bed, monkeypatch, is_resync):
     monkeypatch.setattr(bulk, "SMALL_DIRECTORY", 1)
     monkeypatch.setattr(bulk, "USERS_TOGETHER", 1)
     members = []
@@ -36,8 +37,10 @@ def test_lock_out_runs_between_two_requests_of_a_poll_and_survives_that_poll(bed
         return forward(call)
 
     bed.lldap.hooks.append(disable_alice_after_she_was_read)
-    bed.clock.advance(POLL)
+    generation = bed.operator.mirror.generation
+    bed.clock.advance(600 if is_resync else POLL)
     bed.operator.gate.step()
+    assert bed.operator.mirror.generation == generation + is_resync
     assert members == [{"alice"}, set()]
     assert bed.operator.mirror.groups_of("alice") == set()
 
