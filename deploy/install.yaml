@@ -1622,7 +1622,8 @@ spec:
       == true'
     messageExpression: 'variables.username + '' will still be able to log in, because '' + (variables.policy
       == ''Retain'' ? ''the LldapUser says deletionPolicy: Retain'' : ''the account was adopted and its
-      LldapUser has no deletionPolicy'') + ''. To end that, run `kubectl lldap disable '' + (variables.username.matches(''^[A-Za-z0-9_][A-Za-z0-9_.@+-]*$'')
+      LldapUser has no deletionPolicy'') + ''. To end that, apply the LldapUser again with disabled: true.
+      With the plugin, run '' + ''`kubectl lldap disable '' + (variables.username.matches(''^[A-Za-z0-9_][A-Za-z0-9_.@+-]*$'')
       ? variables.username : ''NAME'') + '' --output accounts'' + (variables.instance == ''default'' ?
       '''' : '' --lldap-instance '' + variables.instance) + ''`'''
 ---

@@ -430,7 +430,7 @@ RETAIN, ADOPTED = {"deletionPolicy": "Retain"}, {"origin": "Adopted"}
 @pytest.mark.parametrize(
     "case",
     [
-        (RETAIN, {}, "Verified", "Retain. To end that, run `kubectl lldap disable alice --output"),
+        (RETAIN, {}, "Verified", "With the plugin, run `kubectl lldap disable alice --output"),
         ({}, ADOPTED, "Verified", "alice will still be able to log in, because the account was"),
         (RETAIN, {"instance": "team"}, "Verified", "accounts --lldap-instance team`"),
         (RETAIN | {"username": "a;b"}, {}, "Verified", "disable NAME --output accounts`"),

@@ -115,6 +115,27 @@ def test_readme_steps_lead_from_install_yaml_to_a_login_and_working_examples(rea
     run(reader, "kubectl delete -f dana.yaml")
     assert lldap.login("dana", own_password("dana")) == 401
 
+    lock_out_retained_account_as_the_warning_advises(reader, manifest)
+
+
+def lock_out_retained_account_as_the_warning_advises(reader, manifest):
+    """Delete dana's LldapUser with Retain, and end her access without the plugin."""
+    lldap = reader.nodes.lldap
+    text = manifest.read_text()
+    username = "  username: dana\n"
+    manifest.write_text(text.replace(username, f"{username}  deletionPolicy: Retain\n"))
+    run(reader, "kubectl apply --server-side -f dana.yaml")
+    run(reader, "kubectl -n people wait --for=condition=Ready --timeout=60s lldapuser/dana")
+    said = run(reader, "kubectl -n people delete lldapuser dana")
+    assert lldap.login("dana", own_password("dana")) == 200
+
+    field = re.search(r"Warning: .* apply the LldapUser again with (.*?)\. ", said)[1]
+    manifest.write_text(manifest.read_text().replace(username, f"{username}  {field}\n"))
+    run(reader, "kubectl apply --server-side -f dana.yaml")
+    reason = '{.status.conditions[?(@.type=="Ready")].reason}'
+    run(reader, f"kubectl -n people wait lldapuser/dana --for=jsonpath='{reason}'=Disabled")
+    assert lldap.login("dana", own_password("dana")) == 401
+
 
 @pytest.mark.parametrize(
     ("start", "stop"),
