@@ -2082,9 +2082,9 @@ rules:
   - lldap-operator-built-in
   - lldap-operator-group-members
   - lldap-operator-instance-label
-  - lldap-operator-secret-writes
   - lldap-operator-status
   - lldap-operator-user-groups
+  - lldap-operator-secret-writes
   verbs:
   - get
 - apiGroups:

@@ -26,9 +26,9 @@ rules:
       - lldap-operator-built-in
       - lldap-operator-group-members
       - lldap-operator-instance-label
-      - lldap-operator-secret-writes
       - lldap-operator-status
       - lldap-operator-user-groups
+      - lldap-operator-secret-writes
     verbs: [get]
   # `operate` allows no request. The policies that limit writes of Secrets recognise an operator by
   # it. It is granted here because this role stays bound cluster-wide in every installation.
