@@ -24,7 +24,9 @@ spec:
       message: >-
         the operator is restricted to some namespaces by deploy/some-namespaces.yaml, and does not
         need this binding. kubectl still applies the other objects of the file. To skip the
-        binding, add -l '!lldap-operator.lukidoescode.com/all-namespaces' to the command
+        binding, add -l '!lldap-operator.lukidoescode.com/all-namespaces' to the command, unless
+        the command has --prune. To lift the restriction, delete the objects of
+        deploy/some-namespaces.yaml
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -85,6 +85,7 @@ def test_restriction_survives_applying_a_manifest_again(plane, manifest):
     ran = plane.kubectl(*APPLY, manifest, check=False)
     assert (ran.returncode, ran.stderr.count("is restricted to some namespaces")) == (1, 1)
     assert f"-l '{SKIP_BINDINGS.partition('=')[2]}'" in ran.stderr
+    assert "unless the command has --prune" in ran.stderr
     assert plane.kubectl(*APPLY, SKIP_BINDINGS, manifest).stdout == ran.stdout
     verb = "get" if manifest == INSTALL else "create"
     assert (may(plane, verb, "people"), may(plane, verb, "default")) == (True, False)
