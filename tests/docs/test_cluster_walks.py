@@ -232,7 +232,10 @@ def test_switching_from_kustomize_to_helm_keeps_objects_and_allows_upgrade(reade
         above_the_block = OPTIONS.read_text().partition(SWITCH)[2].partition("```")[0]
         assert "With Helm 3, leave out `--force-conflicts`" in above_the_block
         reader.shell.replacements[" --force-conflicts"] = ""
+    run(reader, "kubectl apply --server-side --force-conflicts -f deploy/generated-passwords.yaml")
     reader.go(OPTIONS, start=SWITCH, stop=GENERATED_PASSWORDS)
+    roles = run(reader, "kubectl get -o name clusterroles,clusterrolebindings")
+    assert "generated-passwords" not in roles
     run(reader, "kubectl lldap doctor")
     assert (run(reader, OBJECTS), reader.nodes.lldap.directory()) == before
 
