@@ -95,3 +95,14 @@ def test_overlay_can_patch_every_config_map_and_add_the_users_own(tmp_path):
         read = {each["configMapRef"]["name"] for each in container["envFrom"]}
         names = {each["metadata"]["name"] for each in built if each["kind"] == "ConfigMap"}
         assert (len(names), names <= read) == (1 + len(more), True)
+
+
+def test_overlay_of_0_9_finds_the_names_of_policies_at_their_positions(tmp_path):
+    checks = [
+        {"op": "test", "path": f"/rules/2/resourceNames/{index}", "value": f"lldap-operator-{name}"}
+        for index, name in ((3, "status"), (4, "user-groups"))
+    ]
+    target = {"kind": "ClusterRole", "name": "lldap-operator-reads"}
+    kustomization = {"resources": ["DEPLOY/operator"]}
+    kustomization["patches"] = [{"target": target, "patch": json.dumps(checks)}]
+    assert overlay(tmp_path, json.dumps(kustomization))
