@@ -35,13 +35,15 @@ def findings_in_pod(plane, subject):
     """Run `doctor` with the operator's own permissions, and return its findings on one subject."""
     environ = {
         "KUBECONFIG": str(plane.operators_kubeconfig),
-        "LLDAP_URL": plane.lldap_url,
         "LLDAP_ADMIN_PASSWORD": ADMIN_PASSWORD,
         "POD_NAME": "lldap-operator-0",
         "POD_NAMESPACE": HOME,
         "WATCH_NAMESPACES": "people",
     }
-    _, said, _ = run_cli("doctor", "--verbose", "--timeout=0.01", environ=environ)
+    # A server that outlives the test would leave behind the threads that it starts on demand.
+    with LldapServer(Lldap(SystemClock(), admin_password=ADMIN_PASSWORD)) as lldap:
+        environ["LLDAP_URL"] = lldap.url
+        _, said, _ = run_cli("doctor", "--verbose", "--timeout=0.01", environ=environ)
     return "".join(re.findall(rf"(?m)^\w+ +{subject}: .*\n(?: .*\n)*", said))
 
 
@@ -60,13 +62,9 @@ def may(plane, verb, namespace):
 @pytest.fixture(scope="module")
 def plane():
     """Install the raw manifest, and restrict it with the command that `doctor` prints."""
-    with (
-        new_cluster() as cluster,
-        LldapServer(Lldap(SystemClock(), admin_password=ADMIN_PASSWORD)) as lldap,
-    ):
+    with new_cluster() as cluster:
         cluster.kubectl(*APPLY, INSTALL)
         cluster.make_namespace("people")
-        cluster.lldap_url = lldap.url
         cluster.operators_kubeconfig = cluster.write_kubeconfig(cluster.account(HOME, HOME))
         found = findings_in_pod(cluster, UNWATCHED)
         assert found.startswith(f"ACTION  {UNWATCHED}: ClusterRoleBinding lldap-operator lets")
