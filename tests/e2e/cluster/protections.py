@@ -181,7 +181,7 @@ class ProtectionSteps:
         return len(names)
 
     def _check_generated_password(self, name):
-        self._people.declare(program(name, self._team.name))
+        self._people.declare(program(name, self._team.name, groups=[]))
         assert self._lldap.login(name, self._people.generated_passwords()[name])
 
     def _check_restriction(self):
