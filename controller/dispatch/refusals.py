@@ -2,8 +2,8 @@
 
 The HTTP code does not show the cause. For example, an admission policy refuses with 403, 413 or
 422, and 403 can also mean a missing permission or an exhausted quota. So the cause is read from the
-start of the server's message. The rest of that message is never quoted for the write of a Secret,
-because a policy or webhook can copy the Secret's data into it.
+start of the server's message. The rest of that message is never quoted if the request is for a
+Secret, because the API server, a policy or a webhook can copy the Secret's data into it.
 """
 
 import enum
@@ -130,7 +130,8 @@ def _by_message(error: StatusError) -> Refusal | None:
 
 def _by_kind(error: StatusError) -> Refusal | None:
     said = f"HTTP {error.code}"
-    if error.message and not error.is_secret_write:
+    request = _REQUEST.fullmatch(error.request)
+    if error.message and request and request["plural"] != "secrets":
         said = quoted(error.message)
     match error.kind:
         case StatusKind.NAMESPACE_TERMINATING:
