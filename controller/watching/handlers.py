@@ -32,14 +32,15 @@ from controller.ownership.status import OwnershipStatus
 from controller.watching.queues import PRIORITY_CHANGED, PRIORITY_LISTED, PRIORITY_WAITED, Queues
 from lldap import Mirror
 from lldap.names import group_key, user_key
+from workqueue import ItemExponential
 
 _ACCESS_FIELDS = ("allowedNamespaces", "includeGroups", "exactMembers", "disabled", "expiresAt")
 
 METADATA_SECONDS = 5.0
 """The delay before an unready object is reconciled after a change of its other metadata.
 
-All changes within this time cause one reconcile, so a controller that keeps changing an annotation
-cannot keep a worker busy.
+The delay doubles with each further change, until the object is edited or becomes Ready. So a
+controller that keeps changing an annotation cannot undo the back-off of a failing object.
 """
 
 RECOUNT_SECONDS = 10.0
@@ -130,6 +131,7 @@ class KindHandler:
         self._unless_wrote = unless_wrote
         self._gone = gone
         self._targets = targets_of(kind)
+        self._metadata_delays: ItemExponential[str] = ItemExponential(METADATA_SECONDS)
 
     def on_add(self, obj: Object, initial: bool) -> None:
         """Enqueue a new object and its related objects.
@@ -156,6 +158,8 @@ class KindHandler:
         change of the spec counts even if the operator wrote the new version.
         """
         asks = _trigger_metadata(old) != _trigger_metadata(new)
+        if asks or is_ready(new):
+            self._metadata_delays.forget(_key(new))
         if not self._is_foreign(old, new):
             if asks:
                 self._queues.add(self._kind.kind, _key(new), PRIORITY_CHANGED)
@@ -164,9 +168,7 @@ class KindHandler:
                 add = partial(self._queues.add, self._kind.kind, _key(new), PRIORITY_LISTED)
                 self._unless_wrote(new, add)
             elif _may_be_corrected(old, new):
-                queue = self._queues[self._kind.kind]
-                add = partial(queue.add_after, _key(new), METADATA_SECONDS, PRIORITY_WAITED)
-                self._unless_wrote(new, add)
+                self._unless_wrote(new, partial(self._enqueue_after_metadata, _key(new)))
         if not asks and ready_of(new.get("status") or {}).get("reason") == Reason.DRIFTED:
             # The object is backing off from a change that keeps coming back in lldap. Enqueuing
             # the related objects would end that back-off early.
@@ -182,6 +184,7 @@ class KindHandler:
         """Enqueue the objects that are related to a deleted object. Nothing is deleted in lldap."""
         del final_state_unknown
         self._gone(obj)
+        self._metadata_delays.forget(_key(obj))
         if self._is_foreign(obj):
             return
         self._enqueue_related(obj)
@@ -189,6 +192,10 @@ class KindHandler:
             # Enqueue the deleted key too, so that the LldapGroup of a built-in group is recreated.
             self._queues.add(self._kind.kind, _key(obj), PRIORITY_LISTED)
             enqueue_users_naming(self._queues, self._cache, self._targets(obj))
+
+    def _enqueue_after_metadata(self, key: str) -> None:
+        delay = self._metadata_delays.when(key)
+        self._queues[self._kind.kind].add_after(key, delay, PRIORITY_WAITED)
 
     def _enqueue_after_edit(self, old: Object, new: Object, *, overtake: bool) -> None:
         """Enqueue the LldapUsers with the same username, and the user's explicit LldapMemberships.

@@ -258,7 +258,7 @@ def test_password_of_an_immutable_secret_moves_to_a_new_secret_as_advised(instal
 # --- metadata that keeps changing ----------------------------------------------------------------
 
 
-@pytest.mark.parametrize(("spec", "reconciles"), [({}, 0), ({"email": "lee@example.org"}, 4)])
+@pytest.mark.parametrize(("spec", "reconciles"), [({}, 0), ({"email": "lee@example.org"}, 1)])
 def test_annotation_that_keeps_changing_reconciles_only_an_unready_object_and_rarely(
     spec, reconciles
 ):
