@@ -87,7 +87,8 @@ def test_generated_password_is_forbidden_with_full_advice_under_install_yaml_alo
     applied(bed, FOLDER / "program.yaml")
     assert bed.ready("LldapUser", "jellyfin", "default") == ("False", "Forbidden")
     message = bed.message("LldapUser", "jellyfin", "default")
-    for advice in ("-f deploy/generated-passwords.yaml`", "(Kustomize)", "(Helm)", "=server`"):
+    assert "because its Roles lack the permission to create secrets" in message
+    for advice in ("-f deploy/generated-passwords.yaml`", "(Kustomize)", "(Helm)"):
         assert advice in message
 
 

@@ -56,6 +56,11 @@ def bed():
 
 def test_upgrade_from_0_1_0_writes_only_group_grants_and_new_status_fields(bed):
     before = [bed.get(*each) for each in OBJECTS]
+    # The only changed text is the Ready message of an LldapUser that has adopted its account.
+    (adopted,) = (each for each in before if each["metadata"]["name"] == "bob")
+    adopted["status"]["conditions"][0]["message"] += (
+        ". Deleting this object keeps the adopted account, unless deletionPolicy is Delete"
+    )
     # 700 seconds include one periodic resync.
     bed.run(700, step=50)
     assert [bed.ready(*each) for each in OBJECTS] == [("True", "Verified")] * len(OBJECTS)

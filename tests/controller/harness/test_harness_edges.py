@@ -69,7 +69,7 @@ def test_outdated_crd_causes_one_warning_and_no_hot_loop(bed, directory):
     assert status_writes(bed) == 1
     told = [event for event in bed.events.seen if event[:2] == ("LldapUser alice", "Warning")]
     assert [reason for _, _, reason, _ in told] == ["UnsupportedServer"]
-    assert "apply its CRDs" in told[0][3]
+    assert "apply the CRDs of the operator's release" in told[0][3]
     upgrade()
     bed.run(900, step=10)
     assert bed.ready("LldapUser", "alice") == VERIFIED
