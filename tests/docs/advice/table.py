@@ -290,7 +290,7 @@ REPAIRS = [
         [web_ui("make_user", each, "lldap_admin") for each in ("tom", "uma")], doctor,
         "no object for", is_ready("uma"), ["tom", "uma"], then=[apply]),
     Row("doctor/recyclebin check_deletion_policies adopt",
-        [edit_file("  deletionPolicy: Delete\n", ""), apply], doctor,
+        [edit_file("  deletionPolicy: Delete", ""), apply], doctor,
         "these have none", is_unharmed, then=[apply]),
     Row("exporting/consequences _note_profiles export",
         [edit_file("profilePolicy: InitialOnly", "displayName: bob's name"), apply],
