@@ -85,6 +85,9 @@ def shared_servers():
 @pytest.fixture(scope="session")
 def files_after_real_servers(request):
     """Return the test files that run after the last file that needs a real API server."""
+    # pytest-xdist changes the order of the files unless it gets --no-loadscope-reorder.
+    if hasattr(request.config, "workerinput") and request.config.getoption("loadscopereorder"):
+        return set()
     items = request.session.items
     real = {item.path for item in items if item.get_closest_marker("envtest")}
     last = itertools.takewhile(lambda item: item.path not in real, reversed(items))
