@@ -25,6 +25,7 @@ import yaml
 from controller.api import KINDS
 from controller.api.names import RECONCILE_AT_ANNOTATION
 from tests.compat.released.commits import COMMITS, FIRST_COMMIT, LAST_VERSION, versions_since
+from tests.docs.readme import SETTINGS
 from tests.e2e.cluster.chores import Chores
 from tests.e2e.cluster.installation import BASE_DN, IMAGE, LDAP_URL, NAME, Installation
 from tests.e2e.cluster.place import Lldap, OwnCluster, Place, wait
@@ -119,6 +120,9 @@ class Walk:
         return "20 people, a group"
 
     def upgrade_first(self):
+        """Upgrade to the raw manifest with a ConfigMap of settings, and then to an overlay."""
+        address = f"--from-literal=LLDAP_URL={SETTINGS['LLDAP_URL']}"
+        self.operator.kubectl("create", "configmap", f"{NAME}-settings", address)
         with self.people.access_stays() as kept:
             self.place.apply("-f", "dist/install.yaml")
             self.place.apply("-k", "deploy/lldap")
