@@ -328,7 +328,7 @@ class Walk:
         """Restrict the operator to its own namespace, and check that no account is lost.
 
         After `release` has removed the finalizers, the step deletes the namespace `people` and the
-        objects in `apps`. Their accounts must stay in lldap.
+        objects and the operator's RoleBinding in `apps`. The accounts must stay in lldap.
         """
         account = f"--as=system:serviceaccount:{NAME}:{NAME}"
         reads = ("auth", "can-i", "get", "secrets", account, "-n", PEOPLE)
@@ -342,6 +342,7 @@ class Walk:
                 self.operator.execute(NAME, "release", f"--namespace={name}")
             self.place.kubectl("delete", "namespace", PEOPLE, "--timeout=180s")
             self.place.kubectl("delete", "-n", APPS, "lldap", "--all", "--timeout=60s")
+            self.place.kubectl("delete", "-n", APPS, f"rolebinding/{NAME}-watches")
         self.place.kubectl("create", "namespace", PEOPLE)
         return f"{kept}; {self.operator.doctor()}"
 
