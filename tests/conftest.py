@@ -58,17 +58,6 @@ def pytest_sessionstart():
         ristretto255.load()
 
 
-@pytest.hookimpl(trylast=True)
-def pytest_collection_modifyitems(items):
-    """Run the files that need a real API server first, and the files with slow tests next.
-
-    The shared API servers can then stop early, and the run does not end with only one worker busy.
-    """
-    real = {item.path for item in items if item.get_closest_marker("envtest")}
-    slow = {item.path for item in items if item.get_closest_marker("slow")}
-    items.sort(key=lambda item: (item.path not in real, item.path not in slow))
-
-
 def pytest_collection_finish():
     collect_rarely()
 

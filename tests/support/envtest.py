@@ -33,6 +33,9 @@ START_SECONDS = 300.0
 """The timeout for starting a process. It is generous, so that a busy machine does not reach it."""
 
 NAMESPACES = "/api/v1/namespaces"
+SHARED_SERVER_FIXTURES = frozenset(
+    {"control_plane", "real_plane", "installed_plane", "installed_bed", "bed_without_policies"}
+)
 
 APPLY = "application/apply-patch+yaml"
 MERGE = "application/merge-patch+json"
@@ -82,23 +85,47 @@ def shared_servers():
         yield stack
 
 
+def files_on_shared_servers(items):
+    """Return the test files that use a real API server which the session's tests share.
+
+    The other files with the marker `envtest` start API servers of their own.
+    """
+    return {
+        item.path
+        for item in items
+        if item.get_closest_marker("envtest") and SHARED_SERVER_FIXTURES & set(item.fixturenames)
+    }
+
+
+@pytest.hookimpl(trylast=True)
+def pytest_collection_modifyitems(items):
+    """Run the files on shared API servers first, then those with their own, then other slow files.
+
+    The shared API servers can then stop early, and the run does not end with only one worker busy.
+    """
+    shared = files_on_shared_servers(items)
+    real = {item.path for item in items if item.get_closest_marker("envtest")}
+    slow = {item.path for item in items if item.get_closest_marker("slow")}
+    items.sort(key=lambda item: [item.path not in files for files in (shared, real, slow)])
+
+
 @pytest.fixture(scope="session")
-def files_after_real_servers(request):
-    """Return the test files that run after the last file that needs a real API server."""
+def files_after_shared_servers(request):
+    """Return the test files that run after the last file that needs a shared API server."""
     # pytest-xdist changes the order of the files unless it gets --no-loadscope-reorder.
     if hasattr(request.config, "workerinput") and request.config.getoption("loadscopereorder"):
         return set()
     items = request.session.items
-    real = {item.path for item in items if item.get_closest_marker("envtest")}
-    last = itertools.takewhile(lambda item: item.path not in real, reversed(items))
+    shared = files_on_shared_servers(items)
+    last = itertools.takewhile(lambda item: item.path not in shared, reversed(items))
     later = [item.path for item in last]
     return set(later) - {item.path for item in items[: len(items) - len(later)]}
 
 
 @pytest.fixture(scope="module", autouse=True)
-def _stop_shared_servers(request, shared_servers, files_after_real_servers):
+def _stop_shared_servers(request, shared_servers, files_after_shared_servers):
     """Stop the shared API servers once no test needs them, because idle servers use CPU too."""
-    if request.path in files_after_real_servers:
+    if request.path in files_after_shared_servers:
         shared_servers.close()
 
 
