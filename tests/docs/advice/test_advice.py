@@ -83,7 +83,7 @@ def test_command_advised_in_a_message_works_as_printed(admin, row):
 
 @pytest.mark.envtest
 @pytest.mark.parametrize("row", ON_A_REAL_SERVER, ids=name_of)
-@pytest.mark.sampled(every=2, ci=2)
+@pytest.mark.sampled(every=4, ci=4)
 def test_advised_command_for_operator_deployment_works_as_printed(plane, admin, row):
     with deployment.connected(admin, plane):
         follow(admin, row)

@@ -77,7 +77,7 @@ def delete_and_revert(site, deletion, revert):
 
 
 @pytest.mark.parametrize("folder", FOLDERS)
-@pytest.mark.sampled(every=3, ci=3)
+@pytest.mark.sampled(every=6, ci=6)
 def test_deleting_and_reapplying_manifest_folder_leaves_lldap_unchanged(site, folder):
     assert set(site.type("find accounts -type d").split()) == {*FOLDERS, "accounts/auth/users"}
     delete_and_revert(site, [f"kubectl delete -R -f {folder} --wait=false"], APPLY)

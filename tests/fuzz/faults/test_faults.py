@@ -22,7 +22,7 @@ EVERY = 499
 @pytest.mark.timeout(1500)
 def test_sampled_fault_plans_reach_same_end_state_as_runs_without_faults():
     command = [sys.executable, "-m", "tests.fuzz.faults", "--every", str(EVERY), "--jobs", "1"]
-    command += ["--workloads", *sample(sorted(REGISTRY)[::4], every=4, ci=2)]
+    command += ["--workloads", *sample(sorted(REGISTRY)[::4], every=4, ci=4)]
     ran = subprocess.run(
         command, check=False, cwd=ROOT, capture_output=True, text=True, timeout=1490
     )

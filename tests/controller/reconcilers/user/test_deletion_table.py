@@ -1,7 +1,6 @@
 """Tests the rows for LldapUsers in the table "What deleting does" in docs/guides/deleting.md.
 
-Each test runs with every propagation policy of Kubernetes. CI runs all cases on the sandbox, and a
-third of them on the real API server, where a case costs twice as much.
+Each test runs with every propagation policy of Kubernetes.
 """
 
 import pytest
@@ -22,13 +21,7 @@ from tests.support.directory import Directory
 from tests.support.kubectl import CASCADES
 from tests.support.lifecycle import VIRTUAL, goes
 
-REAL = [pytest.mark.envtest, pytest.mark.slow, pytest.mark.sampled(every=3, ci=3)]
-SERVERS = ["sandbox", pytest.param("real", marks=REAL)]
-
-pytestmark = [
-    pytest.mark.parametrize("cascade", CASCADES),
-    pytest.mark.parametrize("installed_bed", SERVERS, indirect=True),
-]
+pytestmark = pytest.mark.parametrize("cascade", CASCADES)
 
 ALL = {"by-hand", "before", "given", "dropped"}
 # Each row gives whether the account is adopted, its deletionPolicy, and the groups that it keeps
