@@ -3,6 +3,7 @@
 from dataclasses import dataclass
 
 from controller.api import DRY_RUN_ANNOTATION, PAUSED_ANNOTATION
+from lldap.bulk import USERS_TOGETHER
 from tests.support.accounts import attributes, reference
 from tests.support.bed import Bed
 
@@ -16,18 +17,21 @@ class Rest:
     """The requests that the operator made during resyncs in which nothing had changed."""
 
     objects: int
+    users: int
     api_writes: list[tuple[str, str]]
     mutations: list[str]
     queries: int
 
     @property
     def good(self):
-        """Whether the operator wrote nothing, and queried lldap at most four times per resync.
+        """Whether the operator wrote nothing, and read lldap in batches instead of per object.
 
-        A run without any query also fails, because then no resync has read lldap.
+        A resync may make four queries, and one more for each full batch of accounts. A run without
+        any query also fails, because then no resync has read lldap.
         """
         quiet = not self.api_writes and not self.mutations
-        return quiet and 0 < self.queries <= 4 * RESYNCS
+        per_resync = 4 + self.users // USERS_TOGETHER
+        return quiet and 0 < self.queries <= per_resync * RESYNCS
 
     def __str__(self):
         return (
@@ -70,4 +74,4 @@ def at_rest(objects):
     bed.clear_logs()
     bed.run(RESYNCS * RESYNC_SECONDS, step=220)
     made = ATTRIBUTES + groups + 2 * users
-    return Rest(made, bed.api_writes(), bed.mutations(), len(bed.operations()))
+    return Rest(made, users, bed.api_writes(), bed.mutations(), len(bed.operations()))
