@@ -21,7 +21,7 @@ from tests.support.realbed import CRDS, RealApiServerBed
 
 RBAC = "rbac.authorization.k8s.io"
 NO_MANAGER = "needs kube-controller-manager (make envtest ONLY=kube-controller-manager)"
-# CI runs every case on the sandbox, and repeats a third of each file's cases on a real API server.
+# Only the cases on the real API server are sampled. samples.py names the folders that CI exempts.
 REPEATED = pytest.mark.sampled(every=3, ci=3, per_file=True)
 SERVERS = ["sandbox", pytest.param("real", marks=[pytest.mark.envtest, pytest.mark.slow, REPEATED])]
 PROBE = {"username": "probe", "email": "probe@example.org", "passwordPolicy": "Ignore"}

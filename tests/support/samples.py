@@ -40,7 +40,7 @@ def pytest_collection_modifyitems(config, items):
             continue
         if mark := item.get_closest_marker("sampled"):
             every = mark.kwargs.get("ci", 1) if CI_CASES else mark.kwargs["every"]
-            # Sample the cases on a real API server separately, so that the test keeps one of them.
+            # Sample the cases on a real API server separately, so that each table keeps one.
             is_real = item.get_closest_marker("envtest") is not None
             owner = item.path if mark.kwargs.get("per_file") else item.function
             tables[owner, is_real, every].append(item)

@@ -35,7 +35,7 @@ def test_third(server): pass
 
 
 def run_suite(folder, files, arguments=(), variables=()):
-    """Write `files` below `folder`, run pytest there with the plugin, and return its output."""
+    """Write `files` below `folder`, run pytest there with samples.py, and return its output."""
     (folder / "pytest.ini").write_text("[pytest]\ntestpaths = tests\nmarkers = sampled\n")
     for name, text in files.items():
         (folder / name).parent.mkdir(parents=True, exist_ok=True)
@@ -72,7 +72,7 @@ def test_sampled_test_runs_all_cases_only_on_request(tmp_path, arguments, variab
 @pytest.mark.parametrize(
     ("folder", "repeated"), [("controller", 1), ("acceptance", 3), ("compat/upgrade", 3)]
 )
-def test_ci_samples_each_file_except_acceptance_tests_and_upgrades(tmp_path, folder, repeated):
+def test_ci_samples_per_file_but_runs_all_acceptance_and_upgrade_cases(tmp_path, folder, repeated):
     files = {f"tests/{folder}/test_{name}.py": TWINS for name in ("one", "two")}
     output = run_suite(tmp_path, files, ["--verbose"], ["CI_CASES"])
     for name in files:

@@ -327,8 +327,9 @@ class Walk:
     def one_namespace(self):
         """Restrict the operator to its own namespace, and check that no account is lost.
 
-        After `release` has removed the finalizers, the step deletes the namespace `people` and the
-        objects and the operator's RoleBinding in `apps`. The accounts must stay in lldap.
+        After `release` has removed the finalizers, the step deletes the namespace `people`. In
+        `apps`, it deletes the objects and the operator's RoleBinding. All accounts must stay in
+        lldap.
         """
         account = f"--as=system:serviceaccount:{NAME}:{NAME}"
         reads = ("auth", "can-i", "get", "secrets", account, "-n", PEOPLE)
