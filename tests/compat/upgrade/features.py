@@ -11,7 +11,6 @@ from tests.compat.upgrade.state import HERS, logins, members, secrets
 from tests.support import accounts
 from tests.support.accounts import attributes
 from tests.support.backups import force_delete
-from tests.support.bed import Bed
 from tests.support.directory import Directory
 
 OWN, FIRST = "lldap-system", "the first password"
@@ -292,9 +291,9 @@ def features_of(version):
     return [each for since, each in FEATURES.items() if version in versions_since(since)]
 
 
-def stored_by(running, version):
-    """Return a test bed with the data that release `version` stores when using all its features."""
-    bed, features = Bed(), features_of(version)
+def use_all_features(running, version, bed):
+    """Let release `version` use all its features on the servers of `bed`."""
+    features = features_of(version)
     # Start with 0.2.0, so that the data of 0.3.0 also has memberships that only 0.2.0 allowed.
     if version in {"0.2.0", "0.3.0"}:
         with running("0.2.0", bed) as old:
@@ -302,4 +301,3 @@ def stored_by(running, version):
     with running(version, bed) as old:
         for feature in features:
             feature.use(old)
-    return bed

@@ -3,7 +3,7 @@
 import pytest
 
 from tests.compat.released.commits import versions_since
-from tests.compat.upgrade.features import GUARDS, HELD, features_of, name_in_the_bin, stored_by
+from tests.compat.upgrade.features import GUARDS, HELD, features_of, name_in_the_bin
 from tests.compat.upgrade.releases import upgrade, work
 from tests.compat.upgrade.state import (
     assert_at_rest,
@@ -55,8 +55,11 @@ def assert_all_work(bed, features):
 
 @pytest.mark.parametrize(("version", "last"), CASES)
 @pytest.mark.sampled(every=6)
-def test_data_stored_by_earlier_release_survives_upgrade_and_rollback(running, version, last):
-    bed, features = stored_by(running, version), features_of(version)
+def test_data_stored_by_earlier_release_survives_upgrade_and_rollback(
+    running, stored_by, version, last
+):
+    bed = stored_by(version)
+    features = features_of(version)
     old_rules = features[-1].rules
     # The upgrade from 0.4.0 also turns on the guards against mass deletion and recreating accounts.
     rules = GUARDS if version == "0.4.0" else old_rules

@@ -21,7 +21,6 @@ from tests.compat.upgrade.features import (
     assert_grants_can_be_revoked,
     person,
     states,
-    stored_by,
     use_the_guards,
 )
 from tests.compat.upgrade.releases import install_definitions, upgrade, work
@@ -46,15 +45,17 @@ pytestmark = pytest.mark.slow
 # --- 0.2.0 ------------------------------------------------------------------------------------
 
 
-def test_access_revoked_during_upgrade_from_0_2_0_is_removed_in_lldap(running):
-    bed = stored_by(running, "0.2.0")
+def test_access_revoked_during_upgrade_from_0_2_0_is_removed_in_lldap(stored_by):
+    bed = stored_by("0.2.0")
     install_definitions(bed, ROOT)
     bed.start()
     assert_grants_can_be_revoked(bed)
 
 
-def test_access_revoked_after_rollback_to_0_2_0_stays_revoked_after_next_upgrade(running):
-    bed = stored_by(running, "0.2.0")
+def test_access_revoked_after_rollback_to_0_2_0_stays_revoked_after_next_upgrade(
+    running, stored_by
+):
+    bed = stored_by("0.2.0")
     upgrade(bed)
     with running("0.2.0", bed) as old:
         work(old)
@@ -69,9 +70,9 @@ def test_access_revoked_after_rollback_to_0_2_0_stays_revoked_after_next_upgrade
     assert_unchanged(before, stored(bed))
 
 
-def test_passwords_and_recycle_bin_survive_rollback_to_0_2_0_and_next_upgrade(running):
+def test_passwords_and_recycle_bin_survive_rollback_to_0_2_0_and_next_upgrade(running, stored_by):
     """The CRDs of 0.2.0 lack GenerateOnce, so change it first, as older-versions.md says."""
-    bed = stored_by(running, "0.2.0")
+    bed = stored_by("0.2.0")
     rules = {"recycle_bin_seconds": 7 * 86_400.0}
     upgrade(bed, **rules)
     person(bed, "newcomer", "GenerateOnce", groups=["staff"])
@@ -99,8 +100,10 @@ def test_passwords_and_recycle_bin_survive_rollback_to_0_2_0_and_next_upgrade(ru
 # --- 0.3.0 ------------------------------------------------------------------------------------
 
 
-def test_generated_password_survives_rollback_to_0_3_0_if_spec_names_default_secret(running):
-    bed = stored_by(running, "0.3.0")
+def test_generated_password_survives_rollback_to_0_3_0_if_spec_names_default_secret(
+    running, stored_by
+):
+    bed = stored_by("0.3.0")
     upgrade(bed, **RULES)
     bed.user("short", passwordPolicy="Generate")
     bed.run(5)
@@ -112,8 +115,8 @@ def test_generated_password_survives_rollback_to_0_3_0_if_spec_names_default_sec
         assert (secrets(old)["short-password"], old.login("short", password)) == (password, 200)
 
 
-def test_user_and_group_in_recycle_bin_can_be_restored_after_rollback_to_0_3_0(running):
-    bed = stored_by(running, "0.3.0")
+def test_user_and_group_in_recycle_bin_can_be_restored_after_rollback_to_0_3_0(running, stored_by):
+    bed = stored_by("0.3.0")
     upgrade(bed, **RULES)
     with running("0.3.0", bed, **RULES) as old:
         work(old)

@@ -6,9 +6,12 @@ kubectl is real, and talks to the sandbox's API server. The plugin runs in this 
 
 import functools
 import shlex
+import shutil
 import sqlite3
 from base64 import b64decode
 from contextlib import ExitStack, chdir, closing, contextmanager
+from pathlib import Path
+from tempfile import TemporaryDirectory
 
 import pytest
 import yaml
@@ -25,6 +28,7 @@ from tests.e2e.reallldap.ldap import BASE
 from tests.e2e.reallldap.servers import VERSIONS, LldapProcess
 from tests.support import oneadmin
 from tests.support.bed import ADMIN_PASSWORD, CLUSTER
+from tests.support.copiedbed import CopyableBed
 from tests.support.docpages import blocks
 from tests.support.docsetups import own_password, reconciler_settings
 from tests.support.docshell import Shell
@@ -47,6 +51,7 @@ OPERATOR = yaml.safe_load(VALUES)["lldap"]["username"]
 APPLY = "kubectl apply --server-side -R -f accounts"
 DOCTOR = "kubectl lldap doctor --strict"
 ATTRIBUTES = {"sshkey", "avatar", "first_name", "uidnumber"}
+SETTLING_SECONDS = 120
 
 
 def line_of_page(words):
@@ -64,19 +69,24 @@ def _settings(values):
     }
 
 
-class StartPageBed(RealLldapBed):
+class StartPageBed(RealLldapBed, CopyableBed):
     home = "people"
 
-    def __init__(self, stack):
+    def __init__(self, stack, original=None):
         self.server = LldapProcess(LLDAP, stack)
         self.url = self.server.url
-        super().__init__()
+        super().__init__(Path(stack.enter_context(TemporaryDirectory())), original)
         stack.callback(hang_up, self)
         self.shell = self.settings = self.web_ui = None
 
     def database(self):
         path = self.server.database_url.removeprefix("sqlite://").partition("?")[0]
         return closing(sqlite3.connect(path))
+
+    def dump(self):
+        """Return lldap's database as SQL statements."""
+        with self.database() as database:
+            return "\n".join(database.iterdump())
 
     def install(self):
         """Create the operator's Secret as in step 1 of docs/start.md, and start the operator."""
@@ -134,7 +144,7 @@ class StartPageBed(RealLldapBed):
                     self.type(line, block.exit_code)
         self.set_password("carol", own_password("carol"))
         self.restart_authelia()
-        self.wait(120)
+        self.wait(SETTLING_SECONDS)
 
     def edit(self, file, **spec):
         path = self.shell.folder / file
@@ -197,17 +207,16 @@ def _database_with_people():
             site.set_password(user, own_password(user))
         make_groups(site.web_ui)
         site.web_ui.add(OPERATOR, ADMINS)
-        with site.database() as database:
-            return "\n".join(database.iterdump())
+        return site.dump()
 
 
 @contextmanager
-def after_the_start_page(folder):
+def _site_with_database(folder, dump, original=None):
     with ExitStack() as stack:
-        site = StartPageBed(stack)
+        site = StartPageBed(stack, original)
         site.server.stop()
         with closing(sqlite3.connect(":memory:")) as full, site.database() as empty:
-            full.executescript(_database_with_people())
+            full.executescript(dump)
             full.backup(empty)
         site.server.restart()
         site.web_ui = LldapAdmin(site, "alice", own_password("alice"))
@@ -215,10 +224,31 @@ def after_the_start_page(folder):
         api.kubeconfig(config := folder / "kubeconfig")
         site.shell = Shell(folder, {"KUBECONFIG": str(config)}, {}, site.url)
         stack.enter_context(chdir(site.shell.folder))
+        yield site
+
+
+@contextmanager
+def after_the_start_page(folder):
+    """Yield a StartPageBed on which the steps of docs/start.md have run."""
+    with _site_with_database(folder, _database_with_people()) as site:
         for name in (HOME, "people", "auth", "apps"):
             site.admin.post("/api/v1/namespaces", {"metadata": {"name": name}})
         for path, document in policies():
             site.admin.post(path, document)
         site.install()
         site.follow_page()
+        yield site
+
+
+@contextmanager
+def copy_of(original, folder):
+    """Yield a StartPageBed with a copy of the accounts, objects and manifests of `original`.
+
+    Copying is much faster than running the page again. The copy has its own lldap and operator.
+    """
+    with _site_with_database(folder, original.dump(), original) as site:
+        shutil.copytree(original.shell.folder / "accounts", site.shell.folder / "accounts")
+        site.upgrade(VALUES)
+        site.restart_authelia()
+        site.wait(SETTLING_SECONDS)
         yield site

@@ -18,6 +18,7 @@ from tests.e2e.reallldap.startpage import (
     OPERATOR,
     VALUES,
     after_the_start_page,
+    copy_of,
     line_of_page,
 )
 from tests.support.bed import ADMIN_PASSWORD
@@ -37,9 +38,15 @@ FOLDERS = (
 )
 
 
+@pytest.fixture(scope="module")
+def original(tmp_path_factory):
+    with after_the_start_page(tmp_path_factory.mktemp("original")) as site:
+        yield site
+
+
 @pytest.fixture
-def site(tmp_path):
-    with after_the_start_page(tmp_path) as site:
+def site(original, tmp_path):
+    with copy_of(original, tmp_path) as site:
         yield site
 
 
