@@ -24,7 +24,7 @@ from kubernetes.client import ApiClient, Configuration
 # As in envtest, this environment variable names the folder with etcd and kube-apiserver.
 ASSETS_VARIABLE = "KUBEBUILDER_ASSETS"
 OPERATOR_NAMESPACE = "lldap-operator"
-POLL_SECONDS = 0.05
+POLL_SECONDS = 0.2
 CALL_SECONDS = 10.0
 # These ports lie below Linux's ephemeral port range. Otherwise an outgoing connection could take
 # a port after `free_ports` has chosen it and before the server binds to it.

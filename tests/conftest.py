@@ -12,6 +12,7 @@ from hypothesis import settings
 from lldap.opaque import ristretto255
 from tests.support.garbage import collect_rarely
 from tests.support.system import open_sockets
+from tests.support.tuning import TUNING
 
 settings.register_profile("default", deadline=None)
 settings.register_profile("ci", deadline=None, derandomize=True)
@@ -21,9 +22,8 @@ settings.load_profile(os.environ.get("HYPOTHESIS_PROFILE", "default"))
 # missing file, so that tests never reach the developer's own cluster.
 os.environ["KUBECONFIG"] = "/nonexistent/kubeconfig"
 
-# Let kube-apiserver and etcd collect garbage less often. That saves about a tenth of their CPU
-# time, and costs about 150 MiB of memory for each API server.
-os.environ.setdefault("GOGC", "400")
+for variable, value in TUNING.items():
+    os.environ.setdefault(variable, value)
 
 pytest_plugins = [
     "tests.support.network",

@@ -77,7 +77,7 @@ class Engineer:
         self.unused = set(WAYS)
 
     def type(self, text):
-        code, output = self.reader.shell.run(text, self.reader.nodes.look)
+        code, output = self.reader.shell.run(text, self.reader._meanwhile)
         assert code == 0, f"{text}\n{output}"
         return output
 

@@ -14,13 +14,14 @@ from sandbox.controlplane import ASSETS_VARIABLE, ControlPlane, User
 from tests.support.envtest import admin_of
 from tests.support.fastyaml import parse_manifests
 from tests.support.kustomize import DEPLOY, KUBECTL, NO_KUBECTL
+from tests.support.tuning import TUNING
 
 SECONDS = 60.0
 AUDIT = """
 apiVersion: audit.k8s.io/v1
 kind: Policy
 omitStages: [RequestReceived, ResponseStarted]
-rules: [{level: Metadata}]
+rules: [{level: Metadata, userGroups: ["system:serviceaccounts"]}]
 """
 # When a namespace is deleted, `finish_namespaces` deletes these collections in this order.
 NAMESPACED = (
@@ -66,7 +67,7 @@ class Cluster(ControlPlane):
         self._wait_until_ready()
 
     def audited(self, user):
-        """Return the audit log entries for the completed requests of the named user."""
+        """Return the audit log entries for the completed requests of the named service account."""
         lines = (self.folder / "audit.log").read_bytes().splitlines()
         entries = [orjson.loads(line) for line in lines]
         return [entry for entry in entries if entry["user"].get("username") == user]
@@ -75,7 +76,7 @@ class Cluster(ControlPlane):
         """Run kubectl as an administrator."""
         ran = subprocess.run(
             [KUBECTL, f"--kubeconfig={self.write_kubeconfig(self.admin)}", *arguments],
-            env={"HOME": str(self.folder), "PATH": os.environ["PATH"]},
+            env={"HOME": str(self.folder), "PATH": os.environ["PATH"], **TUNING},
             input=text,
             capture_output=True,
             text=True,
@@ -178,7 +179,7 @@ def namespace_controller(cluster):
 
     def work():
         with cluster.api() as api:
-            while not done.wait(0.2):
+            while not done.wait(1.0):
                 cluster.finish_namespaces(api)
 
     thread = threading.Thread(target=work, name="namespace-controller")

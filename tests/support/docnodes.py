@@ -25,7 +25,7 @@ DEPLOYMENT = f"/apis/apps/v1/namespaces/{HOME}/deployments/{HOME}"
 LLDAP = "/apis/apps/v1/namespaces/lldap/deployments/lldap"
 REPLICA_SETS = f"/apis/apps/v1/namespaces/{HOME}/replicasets"
 POD = "lldap-operator-0"
-LOOK_SECONDS = 0.3
+LOOK_SECONDS = 1.0
 PASSWORD_FILE, POD_CONFIG = "pod-password", "pod-kubeconfig"
 
 
@@ -187,12 +187,11 @@ class ClusterWalk(Walk):
 
     def _settle(self):
         self.nodes.look()
+        self._looked = time.monotonic()
 
     def _meanwhile(self):
-        now = time.monotonic()
-        if now >= self._looked + LOOK_SECONDS:
-            self._looked = now
-            self.nodes.look()
+        if time.monotonic() >= self._looked + LOOK_SECONDS:
+            self._settle()
 
 
 @contextmanager

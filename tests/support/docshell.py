@@ -11,6 +11,7 @@ from tests.support.bed import ADMIN_PASSWORD
 from tests.support.docpages import ROOT
 from tests.support.helm import HELM
 from tests.support.kustomize import KUBECTL
+from tests.support.tuning import TUNING
 
 # The timeout for one shell block is generous, so that a busy machine does not reach it.
 SECONDS = 300.0
@@ -114,6 +115,7 @@ class Shell:
             "HOME": str(folder),
             "LANG": "C.UTF-8",
             "POD_ENVIRONMENT": " ".join(f"{name}={value}" for name, value in pod.items()),
+            **TUNING,
             **environment,
         }
 

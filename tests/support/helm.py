@@ -9,6 +9,7 @@ import yaml
 from hack.tools.helm import find
 from tests.support.fastyaml import parse_manifests
 from tests.support.kustomize import DEPLOY
+from tests.support.tuning import TUNING
 
 CHART = DEPLOY / "chart"
 HELM = find()
@@ -33,7 +34,7 @@ def helm(*arguments, values=None):
     with tempfile.TemporaryDirectory() as home:
         ran = subprocess.run(
             [HELM, *arguments],
-            env={"HOME": home},
+            env={"HOME": home, **TUNING},
             input=yaml.safe_dump(values),
             capture_output=True,
             text=True,

@@ -9,6 +9,7 @@ import pytest
 import yaml
 
 from tests.support.fastyaml import parse_manifests
+from tests.support.tuning import TUNING
 
 ROOT = Path(__file__).parents[2]
 DEPLOY = ROOT / "deploy"
@@ -51,7 +52,7 @@ def _built(folder):
     # The environment has no proxy, home or PATH, so kubectl finds no kubeconfig and no git.
     built = subprocess.run(
         [KUBECTL, "kustomize", str(folder)],
-        env={"HOME": "/nonexistent", "PATH": ""},
+        env={"HOME": "/nonexistent", "PATH": "", **TUNING},
         capture_output=True,
         text=True,
         timeout=SECONDS,

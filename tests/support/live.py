@@ -5,8 +5,9 @@ import signal
 import subprocess
 import sys
 import time
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from dataclasses import dataclass, field, replace
+from http.client import HTTPConnection, HTTPException
 from typing import NamedTuple
 
 import requests
@@ -17,6 +18,7 @@ from sandbox.lldap.http import LldapServer
 from sandbox.lldap.server import Lldap
 from tests.support.envtest import START_SECONDS, wait_until
 from tests.support.lldap_session import ADMIN_PASSWORD, simple_login
+from tests.support.tuning import TUNING
 
 HASH_KEY = "k" * 32
 STOP_SECONDS = 15.0
@@ -102,8 +104,6 @@ class Replica:
             "PATH": os.environ["PATH"],
             "HOME": str(folder),
             "PYTHONFAULTHANDLER": "1",
-            # As in the image, huge pages halve the CPU time of each Argon2 hash.
-            "GLIBC_TUNABLES": "glibc.malloc.hugetlb=1",
             "POD_NAME": name,
             "POD_NAMESPACE": "lldap-operator",
             "LLDAP_ADMIN_PASSWORD_FILE": str(self.password_file),
@@ -117,6 +117,7 @@ class Replica:
             "CALL_SECONDS": "4",
             "LOG_FORMAT": "text",
             "LOG_LEVEL": "debug",
+            **TUNING,
             **environ,
         }
         self.process = None
@@ -160,11 +161,14 @@ class Replica:
 
     def probe(self, path):
         """Return the HTTP status of a health endpoint, or 0 if the request fails."""
+        # Tests poll this method, and http.client needs a fraction of the CPU time of `requests`.
         try:
-            return requests.get(
-                f"http://127.0.0.1:{self.health_port}{path}", timeout=5.0
-            ).status_code
-        except requests.RequestException:
+            with closing(HTTPConnection("127.0.0.1", self.health_port, timeout=5.0)) as connection:
+                connection.request("GET", path)
+                with connection.getresponse() as response:
+                    response.read()
+                    return response.status
+        except (OSError, HTTPException):
             return 0
 
     def scrape(self):

@@ -20,6 +20,7 @@ from tests.e2e.reallldap.databases import DATABASES
 from tests.e2e.reallldap.ldap import BASE
 from tests.support.envtest import wait_until
 from tests.support.lldap_session import ADMIN_PASSWORD
+from tests.support.tuning import TUNING
 
 FOLDER = Path(os.environ.get("LLDAP_SERVERS") or "no servers").absolute()
 VERSIONS = [program.name.removeprefix("lldap-") for program in sorted(FOLDER.glob("lldap-*"))]
@@ -102,8 +103,7 @@ class LldapProcess:
 
     def _start(self, **settings):
         environ = {f"LLDAP_{key}": str(value) for key, value in (self._settings | settings).items()}
-        # Huge pages make a login a quarter cheaper, because Argon2 fills 50 MiB of memory for each.
-        environ["GLIBC_TUNABLES"] = "glibc.malloc.hugetlb=1"
+        environ |= TUNING
         command = [FOLDER / f"lldap-{self.version}", "run", "--config-file", "lldap_config.toml"]
         server = subprocess.Popen(command, stdout=subprocess.DEVNULL, cwd=self._folder, env=environ)
         self._running.enter_context(server)
