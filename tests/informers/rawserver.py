@@ -20,8 +20,14 @@ from tests.lldap.loopback import Connection, LoopbackServer
 PATIENCE = 10.0
 """Seconds after which a test's server gives up, so that no thread is left behind."""
 
-SHORT = 0.3
-"""The timeout, in seconds, for requests that are expected to time out."""
+SHORT = 1.0
+"""The timeout, in seconds, for requests that are expected to time out.
+
+The timeout leaves time for a TLS handshake, even on a busy machine.
+"""
+
+TOO_LATE = 1.8
+"""The seconds within which such a request must fail. Waiting twice for SHORT would exceed them."""
 
 LONG = 5.0
 

@@ -22,6 +22,7 @@ from tests.informers.rawserver import (
     CHUNKED,
     LONG,
     SHORT,
+    TOO_LATE,
     Certificate,
     Peer,
     RawServer,
@@ -317,7 +318,7 @@ def test_https_request_is_tunnelled_through_proxy_with_connect(certificate, monk
             stream.close()
             error, seconds = failed(lambda: transport.request("GET", "/slow", timeout=SHORT))
             assert isinstance(error, DeadlineExceeded)
-            assert seconds < SHORT + 0.3
+            assert seconds < TOO_LATE
         line, headers, _ = proxy.requests[0]
         assert line.startswith(f"CONNECT 127.0.0.1:{place.port} HTTP/1.")
         assert headers["proxy-authorization"] == "Basic cHJveHk="
@@ -418,7 +419,7 @@ def test_request_times_out_when_server_sends_response_slowly(site, dripped):
         error, seconds = failed(lambda: transport.request("GET", "/x", timeout=SHORT))
         assert isinstance(error, DeadlineExceeded)
         assert error.sent
-        assert SHORT <= seconds < SHORT + 0.3
+        assert SHORT <= seconds < TOO_LATE
 
 
 def test_request_times_out_even_when_server_sends_data_continuously():
@@ -446,18 +447,17 @@ def test_request_times_out_unsent_when_proxy_responds_slowly_to_connect():
         error, seconds = failed(lambda: transport.request("POST", "/", body=b"", timeout=SHORT))
     assert isinstance(error, DeadlineExceeded)
     assert not error.sent
-    assert seconds < SHORT + 0.3
+    assert seconds < TOO_LATE
 
 
 @pytest.mark.parametrize("size", [0, 64 << 20], ids=["no answer", "the request is not taken"])
 def test_request_times_out_when_server_neither_reads_nor_responds(site, size):
     with site(Peer.hang) as transport:
-        # The timeout must leave time for the TLS handshake, even on a busy machine.
-        body, limit = b"x" * size, 1.0
-        error, seconds = failed(lambda: transport.request("POST", "/x", body=body, timeout=limit))
+        body = b"x" * size
+        error, seconds = failed(lambda: transport.request("POST", "/x", body=body, timeout=SHORT))
         assert isinstance(error, DeadlineExceeded)
         assert error.sent
-        assert limit <= seconds < limit + 0.5
+        assert SHORT <= seconds < TOO_LATE
 
 
 @pytest.fixture
@@ -504,7 +504,7 @@ def test_request_times_out_when_tls_handshake_stalls(certificate):
             error, seconds = failed(lambda: transport.request("POST", "/x", timeout=SHORT))
             assert isinstance(error, DeadlineExceeded)
             assert not error.sent
-            assert SHORT <= seconds < SHORT + 0.3, "it has all of the time, and no more"
+            assert SHORT <= seconds < TOO_LATE, "it has all of the time, and no more"
 
 
 # --- streamed responses ----------------------------------------------------------------------
@@ -567,7 +567,7 @@ def test_stream_read_times_out_when_server_goes_silent(site):
         assert read_for(stream, 6) == b"x" * 6
         error, seconds = failed(stream.read)
         assert isinstance(error, DeadlineExceeded)
-        assert SHORT <= seconds < SHORT + 0.3
+        assert SHORT <= seconds < TOO_LATE
         stream.close()
 
 
@@ -582,7 +582,7 @@ def test_request_timeout_also_limits_reading_the_body_of_a_rejected_stream():
         assert stream.status == 403
         error, seconds = failed(lambda: read_for(stream, 1000))
         assert isinstance(error, DeadlineExceeded)
-        assert seconds < SHORT + 0.3
+        assert seconds < TOO_LATE
         stream.close()
 
 
