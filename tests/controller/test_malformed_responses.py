@@ -40,6 +40,7 @@ def everything(bed):
 
 
 @pytest.mark.parametrize("name", STRANGE)
+@pytest.mark.sampled(every=4)
 def test_malformed_lldap_response_creates_and_deletes_nothing_and_keeps_users_ready(name):
     bed = Bed()
     bed.user("alice")

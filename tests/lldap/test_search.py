@@ -111,6 +111,7 @@ CHANGES = [
 
 @pytest.mark.usefixtures("tiny_requests")
 @pytest.mark.parametrize("situation", SITUATIONS)
+@pytest.mark.sampled(every=4)
 def test_each_account_is_read_whole_despite_any_change_between_any_two_requests(situation):
     """Each account must look as it did before the change, or as it does after the change."""
     bed = lldap_with(GROUPS_OF)

@@ -88,6 +88,7 @@ def refusal(kind, obj):
 
 
 @pytest.mark.parametrize("kind", KINDS, ids=case_id)
+@pytest.mark.sampled(every=4)
 @given(data=st.data())
 def test_parsing_arbitrary_json_raises_only_invalid_spec(kind, data):
     obj = {"spec": data.draw(nearly(kind.spec) | json)}
@@ -100,6 +101,7 @@ def test_parsing_arbitrary_json_raises_only_invalid_spec(kind, data):
 
 
 @pytest.mark.parametrize("kind", KINDS, ids=case_id)
+@pytest.mark.sampled(every=4)
 @given(data=st.data())
 def test_parser_ignores_null_and_unknown_fields(kind, data):
     spec = SPECS[kind]

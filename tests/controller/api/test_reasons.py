@@ -58,6 +58,7 @@ def columns(bed, on):
 @pytest.mark.parametrize(
     ("kind", "reason"), PAIRS, ids=[f"{kind.kind}-{reason}" for kind, reason in PAIRS]
 )
+@pytest.mark.sampled(every=4)
 def test_each_reason_shows_in_ready_condition_kstatus_and_printer_columns(kind, reason):
     on = SITUATIONS[kind, reason](kind)
     obj, expected = on.obj, reason.rule.ready

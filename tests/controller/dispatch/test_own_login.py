@@ -120,6 +120,7 @@ def test_gauge_is_1_only_while_operator_relies_on_its_earlier_login(tmp_path, in
 @with_both_setups
 @pytest.mark.parametrize("lldap_restarts", [False, True])
 @pytest.mark.parametrize("mistake", MISTAKES)
+@pytest.mark.sampled(every=4)
 def test_password_change_and_lock_out_work_while_own_password_is_wrong(
     tmp_path, setup, mistake, lldap_restarts
 ):

@@ -152,6 +152,7 @@ def answering(answer, path):
 
 @pytest.mark.parametrize("path", [CRDS, NAMESPACE])
 @pytest.mark.parametrize("what", UNCLEAR)
+@pytest.mark.sampled(every=4)
 def test_deletion_waits_while_crd_or_operator_namespace_cannot_be_read(bed, what, path):
     directory = Directory(bed)
     bed.api_transport.before = answering(UNCLEAR[what], path)

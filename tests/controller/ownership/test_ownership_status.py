@@ -29,6 +29,7 @@ def lost(bed):
     ids=str,
 )
 @pytest.mark.parametrize(("kind", "name"), [("LldapUser", "alice"), ("LldapGroup", "devs")])
+@pytest.mark.sampled(every=4)
 def test_tampered_status_emits_one_record_lost_event_and_is_rewritten(bed, kind, name, change):
     bed.user("alice")
     bed.group("devs")

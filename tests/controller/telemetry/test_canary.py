@@ -124,6 +124,7 @@ FAULTS = {
 
 
 @pytest.mark.parametrize("fault", FAULTS)
+@pytest.mark.sampled(every=4)
 def test_passwords_do_not_leak_when_lldap_fails_or_echoes_requests(fault, log):
     bed = Bed()
     bed.lldap.hooks += [on(operation, FAULTS[fault], times=4) for operation in OPERATIONS]

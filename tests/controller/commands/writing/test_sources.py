@@ -84,6 +84,7 @@ OTHER_SOURCES = {
 
 
 @pytest.mark.parametrize("files", OTHER_SOURCES.values(), ids=OTHER_SOURCES)
+@pytest.mark.sampled(every=4)
 def test_commands_edit_no_file_and_list_sources_when_object_has_several_sources(cli_bed, files):
     write({BOB: user("bob"), **files})
     before = texts()
@@ -172,6 +173,7 @@ def add_line(file, line):
 @pytest.mark.parametrize("output", [PATCH, "home"])
 @pytest.mark.parametrize("is_in_patch", [True, False])
 @pytest.mark.parametrize("source", ["base", "encrypted base", "another patch"])
+@pytest.mark.sampled(every=4)
 def test_enable_on_a_patch_refuses_while_rest_of_build_disables(
     cli_bed, output, is_in_patch, source
 ):

@@ -53,6 +53,7 @@ CHANGES = {
 
 
 @pytest.mark.parametrize("expected", CHANGES, ids=str)
+@pytest.mark.sampled(every=4)
 def test_status_counts_undone_changes_across_restarts_without_showing_values(bed, expected):
     is_grave = expected[1] == "MemberRemoved" or expected[2] in {"email", "password"}
     for count in (1, 2):

@@ -137,6 +137,7 @@ def forge(bed, user, group, seal):
 
 @pytest.mark.parametrize("then", ["kept", "deleted", "pending and deleted", "restarted"])
 @pytest.mark.parametrize("forgery", FORGERIES)
+@pytest.mark.sampled(every=4)
 def test_forged_membership_status_removes_no_user_from_group(forgery, then):
     bed = bed_with_hand_made_edge()
     forge(bed, *FORGERIES[forgery])

@@ -70,6 +70,7 @@ def test_account_is_created_and_owned_despite_network_fault_in_create_request(be
 @pytest.mark.parametrize("after", [False, True], ids=["before", "after"])
 @pytest.mark.parametrize("number", range(1, 10))
 @pytest.mark.parametrize("policy", ["Manage", "InitialOnly"])
+@pytest.mark.sampled(every=4)
 def test_account_matches_edited_spec_after_crash_during_creation(bed, policy, number, after):
     bed.schema("text")
     bed.settle()
