@@ -60,10 +60,11 @@ def user_moved_to_its_successor(bed):
 
 @workload()
 def user_kept_for_a_successor_that_comes_later(bed):
+    """The rival is in another namespace, because one in alice's namespace would take over."""
     _member(bed, "Ignore", deletionPolicy="Retain")
     bed.lldap.set_password("alice", OWN)
     bed.annotate(USER, "alice", "successor", "team-b/alice")
-    bed.user("alice", object="rival", firstName="Mallory")
+    bed.user("alice", "team-b", object="rival", firstName="Mallory")
     yield
     bed.delete(USER, "alice")
     bed.wait_until_gone(USER, "alice")
