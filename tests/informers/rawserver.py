@@ -26,8 +26,8 @@ SHORT = 1.0
 The timeout leaves time for a TLS handshake, even on a busy machine.
 """
 
-TOO_LATE = 1.8
-"""The seconds within which such a request must fail. Waiting twice for SHORT would exceed them."""
+TOO_LATE = SHORT + 0.5
+"""A request with the timeout SHORT must have failed before this many seconds have passed."""
 
 LONG = 5.0
 

@@ -7,14 +7,16 @@ import subprocess
 from controller.commands.appliers.managers import FLUX
 from informers import PatchType
 from tests.support.kustomize import KUBECTL
+from tests.support.tuning import TUNING
 
 
 def run(plane, program, *arguments, stdin=""):
     """Run kubectl or helm as an administrator of the control plane, and return its stdout."""
     kubeconfig = plane.write_kubeconfig(plane.admin)
+    environ = {"KUBECONFIG": str(kubeconfig), "HOME": str(kubeconfig.parent), "PATH": os.defpath}
     ran = subprocess.run(
         [program, *map(str, arguments)],
-        env={"KUBECONFIG": str(kubeconfig), "HOME": str(kubeconfig.parent), "PATH": os.defpath},
+        env=environ | TUNING,
         input=stdin,
         capture_output=True,
         text=True,

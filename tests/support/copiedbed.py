@@ -17,11 +17,18 @@ class CopyableBed(Bed):
     def __init__(self, folder, original=None):
         self._api_folder = folder
         self._original = original
+        if original:
+            shutil.copytree(original._api_folder, folder, dirs_exist_ok=True)
         super().__init__()
 
     def new_api(self, seed):
+        """Return an API server. Only the bed's first API server uses the folder.
+
+        `rebuild_cluster` calls this method again, and expects an API server without objects.
+        """
+        if hasattr(self, "api"):
+            return super().new_api(seed)
         if self._original:
-            shutil.copytree(self._original._api_folder, self._api_folder, dirs_exist_ok=True)
             # With the original's seed, a new object could get the UID of a copied object.
             seed += 1
         return ApiServer(self.clock, random.Random(seed), folder=self._api_folder)

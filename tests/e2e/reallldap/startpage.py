@@ -51,6 +51,7 @@ OPERATOR = yaml.safe_load(VALUES)["lldap"]["username"]
 APPLY = "kubectl apply --server-side -R -f accounts"
 DOCTOR = "kubectl lldap doctor --strict"
 ATTRIBUTES = {"sshkey", "avatar", "first_name", "uidnumber"}
+# The operator runs for this many simulated seconds after the set-up, before a test begins.
 SETTLING_SECONDS = 120
 
 

@@ -60,7 +60,11 @@ def user_moved_to_its_successor(bed):
 
 @workload()
 def user_kept_for_a_successor_that_comes_later(bed):
-    """The rival is in another namespace, because one in alice's namespace would take over."""
+    """Retain alice's account for a successor, while a rival LldapUser asks for the same account.
+
+    The rival is in another namespace. An LldapUser in alice's own namespace would take the account
+    over, because the named successor does not exist yet.
+    """
     _member(bed, "Ignore", deletionPolicy="Retain")
     bed.lldap.set_password("alice", OWN)
     bed.annotate(USER, "alice", "successor", "team-b/alice")
