@@ -406,17 +406,15 @@ class Operator:
 
     def _reconcile_functions(self) -> dict[str, Reconcile]:
         """Return, for each kind, the function that a worker calls to reconcile a key."""
-        choose = self.reconcilers.choose
-        ensure = self.reconcilers.built_in_group.ensure
         dispatcher = Dispatcher(
-            self._harness(),
-            self.cache.get,
-            choose,
-            self.gate,
-            ensure,
-            self._guard.seems_uninstalling,
-            self.reconcilers.sweeper.reconcile,
-            self.reconcilers.ended_grants.reconcile,
+            harness=self._harness(),
+            get=self.cache.get,
+            handler_of=self.reconcilers.choose,
+            gate=self.gate,
+            on_missing_group=self.reconcilers.built_in_group.ensure,
+            uninstalling=self._guard.seems_uninstalling,
+            sweep=self.reconcilers.sweeper.reconcile,
+            end_grants=self.reconcilers.ended_grants.reconcile,
         )
         measured = self._deps.metrics.reconcile.measured
         return {
