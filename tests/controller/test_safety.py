@@ -3,6 +3,8 @@
 docs/reference/tenant-safety.md makes that promise, and tests/support/hostile.py has the values.
 """
 
+from itertools import product
+
 import pytest
 
 from controller.api import API_VERSION, INSTANCE_LABEL, KINDS
@@ -26,7 +28,6 @@ from tests.support.hostile import (
     others,
     world,
 )
-from tests.support.samples import sample
 
 NAMESPACES = (TENANT, VICTIMS, VIRTUAL)
 # Each pair is an adoption setting and whether the tenant forges statuses. Without forging, Never
@@ -36,6 +37,8 @@ WAYS = (
     (Adoption.IF_UNPRIVILEGED, False),
     (Adoption.IF_UNPRIVILEGED, True),
 )
+TENANTS = [(namespace, *way) for namespace in NAMESPACES for way in WAYS]
+FORGERS = [(namespace, adoption, status) for namespace, adoption, status in TENANTS if status]
 KIND = {kind.kind: kind for kind in KINDS}
 
 
@@ -305,34 +308,54 @@ def _set(body, path, value):
     place[last] = value
 
 
-CELLS = [
-    pytest.param(
-        kind.kind,
-        namespace,
-        adoption,
-        status,
-        id=f"{kind.kind}-{namespace}-{adoption}-{'status' if status else 'spec'}",
-    )
-    for kind in KINDS
-    for namespace in NAMESPACES
-    for adoption, status in WAYS
-]
+def shares(kind, tenant):
+    """Return the shares of a kind's hostile values, in the order in which `tenant` tries them.
+
+    Each tenant begins with another share, so their first shares together hold every value. The
+    values of the status are divided only among the tenants that can forge a status.
+    """
+    attempts = [(field, value) for field, values in ATTEMPTS[kind].items() for value in values]
+    of_status = [each for each in attempts if each[0].startswith("status.")]
+    of_object = [each for each in attempts if not each[0].startswith("status.")]
+    found = [[] for _ in TENANTS]
+    for values, tenants in ((of_object, TENANTS), (of_status, FORGERS)):
+        if tenant in tenants:
+            for index, attempt in enumerate(values):
+                found[(index - tenants.index(tenant)) % len(tenants)].append(attempt)
+    return found
+
+
+def cases():
+    for kind, tenant in product(KIND, TENANTS):
+        namespace, adoption, status = tenant
+        name = f"{kind}-{namespace}-{adoption}-{'status' if status else 'spec'}"
+        for number, share in enumerate(shares(kind, tenant)):
+            # CI runs every first share, and one of the others. The full run has each tenant try
+            # every value.
+            sampled = {"every": 1000, "ci": 1000} if number else {"every": 2}
+            mark = pytest.mark.sampled(**sampled)
+            yield pytest.param(kind, *tenant, share, id=f"{name}-{number}", marks=mark)
+
+
+@pytest.mark.parametrize("kind", KIND)
+def test_cases_that_ci_always_runs_try_every_hostile_value(kind):
+    tried = []
+    for case in cases():
+        its_kind, _, _, status, share = case.values
+        if its_kind == kind and "ci" not in case.marks[0].kwargs:
+            tried += [each for each in share if status or not each[0].startswith("status.")]
+    attempts = [(field, value) for field, values in ATTEMPTS[kind].items() for value in values]
+    assert [each for each in attempts if each not in tried] == []
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("kind", "namespace", "adoption", "status"), CELLS)
-@pytest.mark.sampled(every=2)
+@pytest.mark.parametrize(("kind", "namespace", "adoption", "status", "share"), list(cases()))
 def test_hostile_field_values_do_not_change_lldap_entries_of_other_owners(
-    kind, namespace, adoption, status
+    kind, namespace, adoption, status, share
 ):
     tenant = Tenant(adoption, namespace, status=status)
-    attempts = [(field, value) for field, values in ATTEMPTS[kind].items() for value in values]
-    # Without ALL_CASES, the attempts are divided among the nine parameter combinations of a kind.
-    turn = NAMESPACES.index(namespace) * len(WAYS) + WAYS.index((adoption, status))
-    combinations = len(NAMESPACES) * len(WAYS)
-    for field, value in sample(attempts, every=combinations, ci=combinations, first=turn):
-        if status or not field.startswith("status."):
-            tenant.tries(kind, field, value)
+    for field, value in share:
+        tenant.tries(kind, field, value)
     assert tenant.bed.login("victim", "victims-password") == 200
     for name in ("ceo", "root", "svc", "pwm", "far", "beside"):
         assert tenant.bed.login(name, f"{name}'s own password") == 200

@@ -20,15 +20,6 @@ CI_CASES = bool(os.environ.get("CI_CASES"))
 WHOLE_IN_CI = ("tests/acceptance/", "tests/compat/upgrade/")
 
 
-def sample(cases, *, every, ci=1, first=0):
-    """Return the sample of a table that a single test loops over.
-
-    `every` and `ci` mean the same as in the marker `sampled`.
-    """
-    every = ci if CI_CASES else every
-    return list(cases) if ALL_CASES else list(cases)[first % every :: every]
-
-
 # Run before other plugins deselect tests, so that each CI stage draws from the same sample.
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(config, items):

@@ -1,8 +1,8 @@
 """A pytest plugin for `pytest --short`, which selects the tests of a plain `make test`.
 
 A short run consists of the quick tests and of the slow tests that have the marker `short`. All
-cases of such a test run, whatever its marker `sampled` says. `short(every=64)` runs only one of
-every 64 cases.
+cases of such a test run, whatever its marker `sampled` says. `short(every=60)` runs only one of
+every 60 cases.
 """
 
 import pytest

@@ -10,7 +10,6 @@ from tests.fuzz.faults.campaign import KEPT, Campaign
 from tests.fuzz.faults.plan import Fault, Plan
 from tests.fuzz.faults.run import Prepared, run
 from tests.fuzz.faults.workloads import REGISTRY
-from tests.support.samples import sample
 
 ROOT = Path(__file__).parents[3]
 # The sample takes every 499th plan. Fault types repeat in a fixed order, so a step that is not a
@@ -20,9 +19,11 @@ EVERY = 499
 
 @pytest.mark.slow
 @pytest.mark.timeout(1500)
-def test_sampled_fault_plans_reach_same_end_state_as_runs_without_faults():
+@pytest.mark.parametrize("first", [0, 4, 8, 12], ids="first-{}".format)
+@pytest.mark.sampled(every=4, ci=4)
+def test_sampled_fault_plans_reach_same_end_state_as_runs_without_faults(first):
     command = [sys.executable, "-m", "tests.fuzz.faults", "--every", str(EVERY), "--jobs", "1"]
-    command += ["--workloads", *sample(sorted(REGISTRY)[::4], every=4, ci=4)]
+    command += ["--workloads", *sorted(REGISTRY)[first::16]]
     ran = subprocess.run(
         command, check=False, cwd=ROOT, capture_output=True, text=True, timeout=1490
     )

@@ -42,7 +42,8 @@ def test_each_reason_of_an_unready_object_has_a_row_for_each_of_its_kinds():
 @pytest.mark.slow
 @pytest.mark.sampled(every=16, ci=12)
 @pytest.mark.parametrize(("setup", "name", "obstacle", "kind"), list(cells()))
-@pytest.mark.short(every=64)
+# This step is a multiple of `ci`, so that CI runs each case that `make test` runs.
+@pytest.mark.short(every=60)
 def test_access_ends_or_status_says_that_the_change_is_not_applied(setup, name, obstacle, kind):
     way = WAYS[name]
     world = World(setup, obstacle.home)
