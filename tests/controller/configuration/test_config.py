@@ -6,6 +6,7 @@ import dataclasses
 import pytest
 
 from controller.configuration.config import (
+    VARIABLES,
     Config,
     ConfigError,
     add_flags,
@@ -81,7 +82,27 @@ def test_load_reads_settings_from_environment_variables(tmp_path):
         for field in dataclasses.fields(Config)
         if getattr(config, field.name) == getattr(default, field.name)
     ]
-    assert same == ["lldap_ca_file"]
+    assert same == ["lldap_ca_file"], "give the new setting another value in `everything()`"
+
+
+# Released versions already refuse misspellings of these settings. Never add a name to this list.
+REFUSE_NEAR_NAMES = """
+    LLDAP_URL LLDAP_ADMIN_USERNAME LLDAP_ADMIN_PASSWORD LLDAP_ADMIN_PASSWORD_FILE LLDAP_CA_FILE
+    LLDAP_INSTANCE WATCH_NAMESPACES POD_NAMESPACE POD_NAME LLDAP_VIRTUAL_GROUP_NAMESPACE
+    LLDAP_CLUSTER_ID LLDAP_DEAD_CLUSTERS LLDAP_ADOPTION LLDAP_ALLOW_UNMANAGED_REFERENCES
+    LLDAP_REQUIRE_ATTRIBUTE_SCHEMA LLDAP_PASSWORD_HASH_KEY_FILE LLDAP_MAX_DELETIONS_PER_MINUTE
+    RESYNC_SECONDS WORKERS LEADER_ELECT LEASE_NAME LEASE_NAMESPACE LEASE_SECONDS RENEW_SECONDS
+    RETRY_SECONDS CALL_SECONDS METRICS_ADDRESS METRICS_TLS_CERT_FILE METRICS_TLS_KEY_FILE
+    METRICS_AUTH HEALTH_ADDRESS LOG_LEVEL LOG_FORMAT KUBECONFIG
+"""
+
+
+def test_no_new_setting_stops_the_start_because_of_a_similar_variable():
+    refusing = {name.upper() for name, each in VARIABLES.items() if each.refuses_near_names}
+    assert refusing == set(REFUSE_NEAR_NAMES.split()), (
+        "Declare a new setting with `refuses_near_names=False`. Otherwise an installation that "
+        "already has a variable with a similar name would not start after the upgrade."
+    )
 
 
 def test_default_lease_name_and_namespaces_derive_from_instance_and_pod_namespace():
