@@ -69,10 +69,20 @@ class Families:
         self.table.append(MetricsRow(name, kind, meaning, tuple(labels)))
         return self.table[-1]
 
-    def counter(self, name: str, meaning: str, labels: Sequence[str] = ()) -> Counter:
-        """Create and register a counter, and add it to the table for the docs."""
+    def counter(
+        self, name: str, meaning: str, labels: Sequence[str] = (), *, known: Sequence[str] = ()
+    ) -> Counter:
+        """Create and register a counter, and add it to the table for the docs.
+
+        For a counter with one label, `known` lists the label's values whose series are exported
+        at 0 from the start. Any other series first appears with the value 1, and Prometheus's
+        `increase()` misses that step.
+        """
         self.note(name, "counter", meaning, labels)
-        return Counter(name, meaning, labels, registry=self.registry)
+        counter = Counter(name, meaning, labels, registry=self.registry)
+        for value in known:
+            counter.labels(value)
+        return counter
 
     def gauge(self, name: str, meaning: str, labels: Sequence[str] = ()) -> Gauge:
         """Create and register a gauge, and add it to the table for the docs."""
@@ -105,22 +115,28 @@ class ReconcileMetrics:
             ("controller", "result"),
         )
         self._errors = families.counter(
-            "controller_runtime_reconcile_errors_total", "Reconciles that failed.", ("controller",)
+            "controller_runtime_reconcile_errors_total",
+            "Reconciles that failed.",
+            ("controller",),
+            known=controllers,
         )
         self._terminal = families.counter(
             "controller_runtime_terminal_reconcile_errors_total",
             "Reconciles that failed in a way that only a change can fix.",
             ("controller",),
+            known=controllers,
         )
         self._panics = families.counter(
             "controller_runtime_reconcile_panics_total",
             "Reconciles that ended with an unexpected error: a bug.",
             ("controller",),
+            known=controllers,
         )
-        timeouts = families.counter(
+        families.counter(
             "controller_runtime_reconcile_timeouts_total",
             "Always 0: calls have a deadline here, a reconcile as a whole has none.",
             ("controller",),
+            known=controllers,
         )
         self._time = families.histogram(
             "controller_runtime_reconcile_time_seconds",
@@ -138,9 +154,8 @@ class ReconcileMetrics:
         )
         # Cache the lookup of a series by its labels, because it is slower than the increment.
         self._total_of = cache(self._total.labels)
-        counters = (self._errors, self._terminal, self._panics, timeouts)
         for controller in controllers:
-            for metric in (*counters, self._time, self.max_concurrent, self._active):
+            for metric in (self._time, self.max_concurrent, self._active):
                 metric.labels(controller)
             for result in RESULTS:
                 self._total.labels(controller, result)
@@ -402,6 +417,7 @@ class ElectionMetrics:
     def leading(self, lease: str, *, leader: bool) -> None:
         """Record whether this replica currently holds the Lease."""
         self._master.labels(lease).set(int(leader))
+        # Start the Lease's series at 0, so that `increase()` sees the first slow renewal.
         self._slow_path.labels(lease)
 
     def slow_path(self, lease: str) -> None:

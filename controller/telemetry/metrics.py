@@ -91,9 +91,8 @@ class LldapMetrics:
             "lldap_operator_lldap_logins_total",
             "Logins of the operator's account; outcome `ok` or the name of the error.",
             ("outcome",),
+            known=(OK, "LoginRefused"),
         )
-        for outcome in (OK, "LoginRefused"):
-            self._logins.labels(outcome)
 
     def observe_call(self, operation: str, outcome: str, seconds: float) -> None:
         """Record the outcome and the duration of a finished call to lldap."""
@@ -123,11 +122,13 @@ class Metrics:
             "lldap_operator_drift_found_total",
             "Drift: changes made in lldap that contradict an object.",
             ("kind",),
+            known=kinds,
         )
         self.drift_repaired = families.counter(
             "lldap_operator_drift_repaired_total",
             "Changes made in lldap that the operator undid.",
             ("kind",),
+            known=kinds,
         )
         self.deletions_waiting = families.gauge(
             "lldap_operator_deletions_waiting",
@@ -157,17 +158,20 @@ class Metrics:
             "lldap_operator_events_total",
             f"Kubernetes events, by outcome: {outcomes}.",
             ("outcome",),
+            known=EVENT_OUTCOMES,
         )
         self.lldap = LldapMetrics(families)
         self.password_registrations = families.counter(
             "lldap_operator_password_registrations_total",
             "Passwords set; outcome `ok` or the name of the error.",
             ("outcome",),
+            known=(OK,),
         )
         self.password_proofs = families.counter(
             "lldap_operator_password_proofs_total",
             "Test logins, by result: `holds` (the password works), `fails` or `error`.",
             ("result",),
+            known=PROOFS,
         )
         self.gate_open = families.gauge(
             "lldap_operator_gate_open",
@@ -208,20 +212,3 @@ class Metrics:
         self.informers = InformerMetrics(families)
         self.election = ElectionMetrics(families)
         ProcessCollector(registry=self.registry)
-        self._begin(kinds)
-
-    def _begin(self, kinds: Sequence[str]) -> None:
-        """Export the following counters at 0 from the start, for their known label values.
-
-        Otherwise a series would first appear with the value 1, and `increase()` would miss that
-        step.
-        """
-        for counter, labels in (
-            (self.drift_found, kinds),
-            (self.drift_repaired, kinds),
-            (self.events, EVENT_OUTCOMES),
-            (self.password_registrations, (OK,)),
-            (self.password_proofs, PROOFS),
-        ):
-            for label in labels:
-                counter.labels(label)

@@ -55,7 +55,6 @@ def feed(metrics):
     metrics.election.leading("lldap-operator-default", leader=True)
     metrics.election.slow_path("lldap-operator-default")
     metrics.lldap.observe_call("createUser", "ok", 0.01)
-    metrics.lldap.observe_login("ok")
     metrics.left_in_lldap.labels("LldapUser", "ProtectedAccount").inc()
 
 
@@ -69,7 +68,12 @@ def test_exported_metrics_match_documented_names_types_and_labels(metrics):
             found[family.name + suffix] = (family.type, set(sample.labels) - {"le"})
     process = {name for name in found if name.startswith("process_")}
 
-    assert {name: found[name] for name in found.keys() - process} == documented()
+    assert not documented().keys() - found.keys(), (
+        "A metric with labels is exported only once it has a series. Give a counter its label "
+        "values with `known=`. Only if that is not possible, record a value in `feed()`."
+    )
+    exported = {name: found[name] for name in found.keys() - process}
+    assert exported == documented(), "run `make generate`"
 
 
 # The process metrics are read from /proc.
