@@ -33,19 +33,20 @@ $(STAMP): $(READY_TO_RUN) requirements/dev.lock setup.cfg setup.py pyproject.tom
 demo: $(READY_TO_RUN) ## run the operator with a simulated API server and lldap, and create a user who can log in
 	@$(BIN)/python -m sandbox.cli demo
 
-# The slow tests mostly wait for servers and commands, so four workers fit on two cores. The quick
-# tests keep a core busy, and each further worker would only spend CPU time on collecting them.
-JOBS = 4
+# The tests run in one process for each usable core, up to eight. The slow tests mostly wait for
+# servers and commands, so they get at least four processes, even on two cores.
+JOBS = $(shell $(BIN)/python -m hack.jobs --at-least $(MIN_JOBS))
+MIN_JOBS = 4
 PYTEST = $(BIN)/python -m pytest -n $(JOBS) --dist loadfile --no-loadscope-reorder
 
 # .ci/run sets CI_CASES, which runs every test, but only a sample of the largest tables of cases.
 EVERY_TEST = $(ALL_CASES)$(CI_CASES)
 
-test: JOBS = $(if $(EVERY_TEST),4,2)
+test: MIN_JOBS = $(if $(EVERY_TEST),4,1)
 test: check ## run `make check`, the quick tests and a few slow ones; ALL_CASES=1 runs all tests (set KUBEBUILDER_ASSETS to also use a real API server)
 	$(PYTEST)$(if $(EVERY_TEST),, --short)
 
-quick: JOBS = 2
+quick: MIN_JOBS = 1
 quick: $(STAMP) ## run the tests, except the slow ones
 	$(PYTEST) --stage quick
 

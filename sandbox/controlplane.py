@@ -2,12 +2,14 @@
 
 import csv
 import json
+import os
 import secrets
 import shutil
 import socket
 import subprocess
 import tempfile
 import time
+from collections import deque
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -29,6 +31,7 @@ CALL_SECONDS = 10.0
 # These ports lie below Linux's ephemeral port range. Otherwise an outgoing connection could take
 # a port after `free_ports` has chosen it and before the server binds to it.
 PORTS = range(20000, 32768)
+_RECENT_PORTS: deque[int] = deque(maxlen=50)
 # The cluster-scoped kinds that `ControlPlane.install` can apply, with their resource names.
 INSTALLABLE = {
     "CustomResourceDefinition": "customresourcedefinitions",
@@ -94,16 +97,25 @@ def _documents(file: Path) -> list[dict[str, Any]]:
 
 
 def free_ports(count: int) -> list[int]:
-    """Return `count` distinct ports that are currently free on 127.0.0.1."""
-    choice = secrets.SystemRandom().sample(PORTS, k=200)
+    """Return `count` distinct ports that are currently free on 127.0.0.1.
+
+    A server may take seconds to bind to its port, and no other server must get the port meanwhile.
+    So each worker of pytest-xdist has ports of its own, and recently returned ports are skipped.
+    """
+    worker = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw"))
+    workers = int(os.environ.get("PYTEST_XDIST_WORKER_COUNT", "1"))
     found: list[int] = []
-    for port in choice:
+    for _ in range(200):
+        port = secrets.choice(PORTS[worker::workers])
+        if port in _RECENT_PORTS:
+            continue
         with socket.socket() as probe:
             try:
                 probe.bind(("127.0.0.1", port))
             except OSError:
                 continue
         found.append(port)
+        _RECENT_PORTS.append(port)
         if len(found) == count:
             return found
     msg = "no free port on 127.0.0.1"
