@@ -37,7 +37,7 @@ jobs:
           cache-dependency-path: hack/tools/modules/*/go.sum
       - run: make lldap-server
       - run: .ci/run "$STAGE"
-  # This job has never run on GitHub, so it is skipped for tags and cannot block a release.
+  # This job is skipped for tags, so that a failure on macOS cannot block a release.
   macos:
     if: github.ref_type != 'tag'
     runs-on: macos-15
