@@ -103,7 +103,7 @@ def test_prune_spares_helm_object_only_with_exact_keep_annotation(bed):
 
 @pytest.mark.skipif(not KUBECTL, reason=NO_KUBECTL)
 def test_selector_from_guide_detects_user_removed_from_gitops_example(bed):
-    assert "--prune --selector app=people" in (DOCS / "examples/github/lldap-plan.yml").read_text()
+    assert "SELECTOR: app=people" in (DOCS / "examples/github/lldap-plan.yml").read_text()
     built = subprocess.check_output([KUBECTL, "kustomize", DOCS / "examples/gitops"], text=True)
     objects = list(yaml.safe_load_all(built.replace("namespace: people", "namespace: team-a")))
     objects = [

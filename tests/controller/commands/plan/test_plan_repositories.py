@@ -216,53 +216,93 @@ def test_plan_matches_result_of_helm_upgrade(checkout, cluster, crds):
 # --- the CI job and pre-commit hook of the manual --------------------------------------------
 
 
-@pytest.mark.slow
-@pytest.mark.envtest
-def test_ci_job_from_guide_succeeds_once_plan_role_is_bound(checkout, cluster, crds, tmp_path):
-    workflow = (DOCS / "examples/github/lldap-plan.yml").read_text()
-    step = next(s for s in yaml.safe_load(workflow)["jobs"]["plan"]["steps"] if "run" in s)
+@pytest.fixture
+def job(checkout, cluster, crds, tmp_path):
+    """Return a function that runs the example workflow's steps as a user of the cluster.
+
+    It leaves out the step that comments on GitHub. Like GitHub, it stops at the first step that
+    fails. It returns the name and the output of that step, or two empty strings.
+    """
+    workflow = yaml.safe_load((DOCS / "examples/github/lldap-plan.yml").read_text())["jobs"]["plan"]
+    steps = {each["name"]: each for each in workflow["steps"] if "run" in each}
+    del steps["Comment"]
     (tmp_path / "bin/lldap-operator").write_text(f'#!/bin/sh\n{sys.executable} -m controller "$@"')
     (tmp_path / "bin/lldap-operator").chmod(0o755)
     checkout("argocd")
     Path("accounts").mkdir()
     Path("accounts/kustomization.yaml").write_text("resources: [../people/overlays/production]")
+    runner = {"PATH": os.environ["PATH"], "PYTHONPATH": ROOT, "RUNNER_TEMP": tmp_path}
+    runner |= workflow["env"] | {"LLDAP_VIRTUAL_GROUP_NAMESPACE": "lldap-system"}
 
-    def job(url):
-        given = {
-            "LLDAP_URL": url,
+    def run(identity):
+        filled_in = {
+            "LLDAP_URL": server.url,
             "LLDAP_ADMIN_USERNAME": "admin",
-            "LLDAP_VIRTUAL_GROUP_NAMESPACE": "lldap-system",
             "LLDAP_ADMIN_PASSWORD": ADMIN_PASSWORD,
             "LLDAP_CLUSTER_ID": cluster.operator.settings.cluster,
             "HASH_KEY_BASE64": base64.b64encode(HASH_KEY).decode(),
-            "KUBECONFIG_TEXT": crds.write_kubeconfig(crds.tenant).read_text(),
+            "KUBECONFIG_TEXT": crds.write_kubeconfig(identity).read_text(),
         }
-        assert given.keys() == step["env"].keys()
-        given |= {"PATH": os.environ["PATH"], "PYTHONPATH": ROOT, "RUNNER_TEMP": tmp_path}
-        ran = subprocess.run(
-            ["/bin/bash", "-ec", step["run"]], env=given, capture_output=True, check=False
-        )
-        return ran.returncode, (tmp_path / "plan.md").read_text()
+        for name, step in steps.items():
+            env = runner | {key: filled_in[key] for key in step.get("env", ())}
+            command = ["/bin/bash", "-ec", step["run"]]
+            ran = subprocess.run(command, env=env, capture_output=True, text=True, check=False)
+            if ran.returncode:
+                return name, ran.stdout + ran.stderr
+        return "", ""
 
+    with LldapServer(cluster.lldap) as server:
+        yield run
+
+
+@pytest.mark.slow
+@pytest.mark.envtest
+@pytest.mark.skipif(not shutil.which("jq"), reason="needs jq")
+def test_ci_job_from_guide_makes_a_plan_once_plan_role_is_bound(job, crds, tmp_path):
     def kubectl(*words):
         return appliers.run(crds, KUBECTL, *words)
 
     (role,) = build("plan-role")
     name = role["metadata"]["name"]
-    with LldapServer(cluster.lldap) as server:
-        code, comment = job(server.url)
-        assert (code, f"Bind the ClusterRole {name}" in comment) == (1, True)
-        kubectl("apply", "-k", DEPLOY / "plan-role")
-        kubectl("create", "clusterrolebinding", name, "--clusterrole", name, "--user=tenant")
-        try:
-            with crds.session(crds.tenant) as session:
-                path = f"{crds.url}/api/v1/namespaces/kube-system"
-                wait_until(lambda: session.get(path, timeout=10).ok, "the binding counts")
-            code, comment = job(server.url)
-        finally:
-            kubectl("delete", "clusterrolebinding", name)
-    assert code == 0
-    assert "create; email: bob@example.org; joins media" in comment
+    comment = tmp_path / "plan.md"
+    assert job(crds.tenant)[0] == "Plan"
+    assert f"Bind the ClusterRole {name}" in comment.read_text()
+    kubectl("apply", "-k", DEPLOY / "plan-role")
+    kubectl("create", "clusterrolebinding", name, "--clusterrole", name, "--user=tenant")
+    try:
+        with crds.session(crds.tenant) as session:
+            path = f"{crds.url}/api/v1/namespaces/kube-system"
+            wait_until(lambda: session.get(path, timeout=10).ok, "the binding counts")
+        step, output = job(crds.tenant)
+    finally:
+        kubectl("delete", "clusterrolebinding", name)
+    assert "create; email: bob@example.org; joins media" in comment.read_text()
+    # The selector matches no object yet, so `plan` cannot rule out that the neighbour is pruned.
+    assert (step, '["LldapUser team-a/neighbour"]' in output) == ("Reject deletions", True)
+
+
+@pytest.mark.slow
+@pytest.mark.envtest
+@pytest.mark.skipif(not shutil.which("jq"), reason="needs jq")
+def test_ci_job_from_guide_rejects_mistake_and_deletion_but_not_lock_out(
+    job, cluster, crds, tmp_path
+):
+    alice = "people/base/alice.yaml"
+    edit(alice, "Ignore", "GenerateOnce")
+    appliers.run(crds, KUBECTL, "apply", "--server-side", "-k", "accounts")
+    cluster.settle()
+
+    edit(alice, "[family]", "[famliy]")
+    step, output = job(crds.admin)
+    assert (step, 'write "family"' in output) == ("Validate", True), output
+
+    edit(alice, "[famliy]", "[family]\n  disabled: true")
+    assert job(crds.admin) == ("", "")
+    assert "disable" in (tmp_path / "plan.md").read_text()
+
+    edit("people/base/kustomization.yaml", "  - alice.yaml\n", "")
+    step, output = job(crds.admin)
+    assert (step, '["user alice"]' in output) == ("Reject deletions", True), output
 
 
 def test_pre_commit_hook_validates_whole_repository(checkout):
