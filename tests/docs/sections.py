@@ -36,7 +36,7 @@ ON_A_CLUSTER = {
         "run/production.md",
         "run/troubleshooting.md",
         "run/upgrade.md",
-        "run/older-versions.md",
+        "../CHANGELOG.md",
         "run/uninstall.md",
         "guides/tenants.md",
     )

@@ -50,7 +50,7 @@ PAGES = [
     "run/uninstall.md",
     "run/install.md",
     "run/upgrade.md",
-    "run/older-versions.md",
+    "../CHANGELOG.md",
     "guides/tenants.md",
 ]
 FIRST_PASSWORD = (

@@ -61,8 +61,8 @@ def test_core_guide_also_works_with_the_setup_for_one_admin(page, tmp_path):
 
 @pytest.mark.slow
 @pytest.mark.skipif(not KUBECTL, reason=NO_KUBECTL)
-def test_upgrade_page_converts_files_of_an_older_export(tmp_path):
-    page = DOCS / "run/older-versions.md"
+def test_commands_reference_converts_files_of_an_older_export(tmp_path):
+    page = DOCS / "reference/commands.md"
     add_policies, drop_profiles = (each for each in blocks(page) if "test_walks.py" in each.not_run)
     with installed_reader(page, tmp_path, as_one_admin=True) as reader:
         shell = reader.shell

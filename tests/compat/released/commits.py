@@ -15,6 +15,7 @@ RELEASES = (
     ("0.7.0", "42597d08"),
     ("0.8.0", "e6afaf88"),
     ("0.9.0", "197efc8c"),
+    ("0.10.0", "6294f88e"),
 )
 """Each release's version and commit, oldest first. Two commits were released as 0.1.0."""
 

@@ -32,7 +32,7 @@ EXCEPTIONS = {
         "controller.harness.handler:fail.*",
         "informers:Registration.wake",
     ],
-    # These fields were removed from the manifests. docs/run/upgrade.md tells users how to adapt.
+    # These fields were removed from the manifests. The changelog tells users how to adapt.
     "manifests": [
         "* NetworkPolicy/lldap-operator /spec/egress/*",
         "* NetworkPolicy/lldap-operator /spec/policyTypes/1",

@@ -1,6 +1,6 @@
 """Tests upgrade and rollback behaviour that is specific to one release.
 
-This includes the manual steps that docs/run/older-versions.md requires before a rollback.
+This includes the manual steps that the changelog requires before a rollback.
 """
 
 from datetime import timedelta
@@ -71,7 +71,7 @@ def test_access_revoked_after_rollback_to_0_2_0_stays_revoked_after_next_upgrade
 
 
 def test_passwords_and_recycle_bin_survive_rollback_to_0_2_0_and_next_upgrade(running, stored_by):
-    """The CRDs of 0.2.0 lack GenerateOnce, so change it first, as older-versions.md says."""
+    """The CRDs of 0.2.0 lack GenerateOnce, so change it first, as the changelog says."""
     bed = stored_by("0.2.0")
     rules = {"recycle_bin_seconds": 7 * 86_400.0}
     upgrade(bed, **rules)
