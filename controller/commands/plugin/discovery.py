@@ -2,8 +2,8 @@
 
 Any user who controls a namespace can create a Deployment that looks like the operator, and a
 command would then trust its settings. Unless the user names a namespace, the search therefore
-starts from the operator's `-reads` ClusterRoleBinding, which only a cluster administrator can
-create.
+starts from the operator's `-reads` ClusterRoleBinding, such as `lldap-operator-reads`, which only a
+cluster administrator can create. That binding names the operator's namespace and service account.
 """
 
 from collections import defaultdict

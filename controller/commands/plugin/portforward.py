@@ -1,4 +1,14 @@
-"""Connects to cluster-internal addresses, such as lldap's Service, with `kubectl port-forward`."""
+"""Connects to cluster-internal addresses, such as lldap's Service, with `kubectl port-forward`.
+
+The host in the operator's LLDAP_URL decides how a command reaches lldap:
+
+- A Service, such as `lldap.lldap.svc` or `lldap`, is forwarded to a free port of 127.0.0.1.
+- For a Service of type ExternalName, the command connects to the external name.
+- `localhost` is forwarded from the operator's Pod.
+- For any other name or IP address, the command connects directly.
+
+In each case, the command checks lldap's certificate for the URL's host, with the operator's CA.
+"""
 
 import errno
 import os
