@@ -71,6 +71,17 @@ nav:
           - Install an lldap: quickstart.md
           - The kubectl plugin: run/plugin.md
           - Several lldaps: guides/instances.md
+      - Emergencies:
+          - Nobody can log in: run/locked-out.md
+          - Somebody else has used an account: run/stolen-login.md
+          - Runbooks: run/runbooks/README.md
+      - Operations:
+          - Monitoring: run/monitoring.md
+          - Backup and restore: run/backup.md
+          - Maintenance of lldap: run/maintenance.md
+          - Upgrade: run/upgrade.md
+          - Older versions and rollbacks: run/older-versions.md
+          - Uninstall: run/uninstall.md
       - For one admin:
           - Start with your lldap: start.md
           - Joining and leaving: guides/joining-and-leaving.md
@@ -90,17 +101,7 @@ nav:
           - From bootstrap.sh: move/from-bootstrap.md
           - From Terraform: move/from-terraform.md
           - Comparison with other tools: compare.md
-      - Emergencies:
-          - Nobody can log in: run/locked-out.md
-          - Somebody else has used an account: run/stolen-login.md
-          - Runbooks: run/runbooks/README.md
-      - Operations:
-          - Monitoring: run/monitoring.md
-          - Backup and restore: run/backup.md
-          - Maintenance of lldap: run/maintenance.md
-          - Upgrade: run/upgrade.md
-          - Older versions and rollbacks: run/older-versions.md
-          - Uninstall: run/uninstall.md
+      - Background:
           - Performance: performance.md
           - Security: security.md
           - Reliability: reliability.md

@@ -1,19 +1,29 @@
-"""Puts CHANGELOG.md on the site, and joins the runbooks into one page.
+"""Puts CHANGELOG.md on the site, joins the runbooks into one page, and ranks pages for the search.
 
 The changelog stays at the top of the repository, where people look. Each runbook stays a file,
 because installed alerts link to its path in the repository.
 """
 
+import json
 import re
 from pathlib import Path
 
 from mkdocs.config.defaults import MkDocsConfig
+from mkdocs.exceptions import PluginError
 from mkdocs.structure.files import File, Files
 from mkdocs.structure.pages import Page
 
 RUNBOOKS = "run/runbooks"
 ALERT_LINK = re.compile(r"\]\((LldapOperator\w+)\.md\)")
 SOURCE_LINK = re.compile(r"\[(`[\w.]+`)\]\(\.\./([\w/]+\.py)\)")
+# A search for a reason or a setting should find its definition first. Without a weight, the long
+# tables of the reference rank below any short section that has the same word.
+SEARCH_WEIGHTS = {
+    "reference/reasons.html#reasons-of-ready": 20,
+    "reference/configuration.html": 10,
+    "changelog.html": 0.2,
+    "design-differences.html": 0.2,
+}
 
 
 def on_files(files: Files, config: MkDocsConfig) -> Files:
@@ -41,6 +51,19 @@ def on_page_markdown(markdown: str, page: Page, config: MkDocsConfig, **_: Files
     sections = [_section(runbooks / f"{alert}.md") for alert in ALERT_LINK.findall(markdown)]
     joined = "\n".join([markdown, *sections])
     return ALERT_LINK.sub(lambda link: f"](#{link[1].lower()})", joined)
+
+
+def on_post_build(config: MkDocsConfig) -> None:
+    """Write the weights into the search index, because front matter cannot weight one section."""
+    path = Path(config.site_dir, "search/search_index.json")
+    index = json.loads(path.read_text(encoding="utf-8"))
+    for address, weight in SEARCH_WEIGHTS.items():
+        entries = [each for each in index["docs"] if each["location"].startswith(address)]
+        if not entries:
+            raise PluginError(f"the site has no {address}. Correct SEARCH_WEIGHTS in docs/hooks.py")
+        for entry in entries:
+            entry["boost"] = weight
+    path.write_text(json.dumps(index), encoding="utf-8")
 
 
 def _section(runbook: Path) -> str:
