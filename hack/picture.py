@@ -37,6 +37,8 @@ def main():
             reader.bed.run(3)
             if command != ADOPT:
                 console.print(Text.assemble(("$ ", "bold green"), (command, "bold bright_white")))
+                # kubectl's line for each applied object would fill a quarter of the picture.
+                said = re.sub(r"(.* serverside-applied\r?\n?)+", "…\n", said)
                 unwrapped = re.sub(r"\r?\n +", " ", said.rstrip())
                 console.print(Text.from_ansi(unwrapped), end="\n\n")
     svg = console.export_svg(title="erik joins and leaves", unique_id="terminal")
