@@ -219,17 +219,23 @@ _EXPIRY: Final = (
     f"^([1-9][0-9]{{3}}-({_DAY})|({_LEAP_YEAR})-02-29)"
     f"([Tt ]{_HOUR}:[0-5][0-9]([.][0-9]+)?([Zz]|[+-]{_HOUR}))?$"
 )
+_EARLIEST: Final = datetime.datetime(1000, 1, 1, tzinfo=datetime.UTC)
+_LATEST: Final = datetime.datetime(9999, 12, 31, 23, 59, 59, tzinfo=datetime.UTC)
 
 
 def parse_expiry(text: object) -> datetime.datetime | None:
     """Parse an RFC 3339 time or a date, as in spec.expiresAt. Return None for any other value.
 
     A date without a time means 00:00 UTC of that day.
+
+    The result is limited to the years 1000 to 9999 in UTC, so that it can be converted to UTC,
+    stored in lldap and parsed again. A zone can put a valid value up to a day outside those years.
     """
     if not isinstance(text, str) or not re.fullmatch(_EXPIRY, text):
         return None
     when = datetime.datetime.fromisoformat(text.upper())
-    return when if when.tzinfo else when.replace(tzinfo=datetime.UTC)
+    when = when if when.tzinfo else when.replace(tzinfo=datetime.UTC)
+    return min(max(when, _EARLIEST), _LATEST)
 
 
 def expires_at(effect: str) -> Field:

@@ -100,7 +100,7 @@ class RecycleBin:
             deleted_at=self.counted_at(resource) or now,
             lock_out_at=min(lock_out_at, expiry or lock_out_at),
             delete_at=max(lock_out_at, _after(now, settings.recycle_bin_seconds)),
-            expires_at=expiry if expiry and expiry.year < datetime.MAXYEAR else None,
+            expires_at=expiry,
             successor=successor,
             secret=_generated_secret(resource),
             emails=real_addresses(resource.spec.get("email")),
