@@ -103,7 +103,10 @@ class Denial(NamedTuple):
     """Either "admission policy" or "admission webhook"."""
     name: str
     explanation: str
-    """The policy's or webhook's own message. It may be empty, and may quote the request's body."""
+    """The policy's or webhook's own message. It may be empty, and may quote the request's body.
+
+    It is a part of the error's message, so show it only if the error has a `quotable_message`.
+    """
 
 
 class StatusError(ApiFailure):
@@ -112,9 +115,10 @@ class StatusError(ApiFailure):
     The response's body may be a Kubernetes Status, plain text, HTML or empty. `retry_after` is the
     delay in seconds that the server asked for, or None.
 
-    `message` comes from the server, and may quote the object that was sent. So ``str()`` leaves it
-    out for any write of a Secret, and for the codes 400 and 422 unless admission control denied the
-    request. It then names only the invalid fields, or the admission policy or webhook.
+    `message` comes from the server, and may quote the object that was sent, even a Secret. Use it
+    to classify the error, and show `quotable_message` instead. ``str()`` also leaves the message
+    out for the codes 400 and 422, unless admission control denied the request. Without the message,
+    ``str()`` names only the invalid fields, or the admission policy or webhook.
     """
 
     def __init__(
@@ -160,6 +164,15 @@ class StatusError(ApiFailure):
         return bool(_SECRET_WRITE.match(self.request))
 
     @property
+    def quotable_message(self) -> str:
+        """The server's message, or "" if it must not appear in a status, an event or a log.
+
+        The API server, a policy or a webhook can copy a Secret's data into the message about a
+        write of that Secret. A read sends no data and passes no admission control.
+        """
+        return "" if self.is_secret_write else self.message
+
+    @property
     def kind(self) -> StatusKind:
         """The error's category, derived from the HTTP code and the contents of the Status."""
         if self.intercepted and self.code < 500 and self.code != 429:
@@ -177,17 +190,18 @@ class StatusError(ApiFailure):
 
     def __str__(self) -> str:
         said = f"{self.code} {self.reason}".strip()
+        denial = self.denial
         if self.intercepted:
             said = describe_interception(f"HTTP {self.code}")
-        elif self.is_secret_write and (denial := self.denial):
+        elif self.quotable_message and (denial or self.code not in _QUOTING):
+            # Callers add their own sentence after the error, so drop the message's full stop.
+            said += f": {self.quotable_message[:SHOWN_MESSAGE].removesuffix('.')}"
+        elif denial:
             # A webhook can put its explanation into `reason` too.
             said = f"{self.code} (denied by the {denial.kind} {denial.name})"
-        elif self.is_secret_write or (self.code in _QUOTING and not self.denial):
+        else:
             fields = dict.fromkeys(str(c["field"]) for c in self.causes if c.get("field"))
             said += f" ({', '.join(fields)})" if fields else ""
-        elif self.message:
-            # Callers add their own sentence after the error, so drop the message's full stop.
-            said += f": {self.message[:SHOWN_MESSAGE].removesuffix('.')}"
         return f"{self.request}: {said}" if self.request else said
 
 
@@ -199,9 +213,12 @@ A message with another code, such as the 500 of a failed server-side apply, can 
 
 _SECRET_WRITE = re.compile(r"(POST|PUT|PATCH|DELETE) /api/v1/namespaces/[^/]+/secrets(/|$)")
 
+FORBIDDEN_PREFIX: Final = r"""(\S+ (".*?" )?is forbidden: )?"""
+"""A regular expression for the words that the API server may put before the cause of a refusal."""
+
 _DENIALS = {
     "admission policy": re.compile(
-        r"""(\S+ (".*?" )?is forbidden: )?ValidatingAdmissionPolicy '(?P<name>[\w.-]+)' """
+        FORBIDDEN_PREFIX + r"ValidatingAdmissionPolicy '(?P<name>[\w.-]+)' "
         r"(with binding '[\w.-]+' )?denied request: (?P<explanation>.*)",
         re.DOTALL,
     ),

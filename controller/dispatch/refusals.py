@@ -2,8 +2,7 @@
 
 The HTTP code does not show the cause. For example, an admission policy refuses with 403, 413 or
 422, and 403 can also mean a missing permission or an exhausted quota. So the cause is read from the
-start of the server's message. The rest of that message is never quoted if the request is for a
-Secret, because the API server, a policy or a webhook can copy the Secret's data into it.
+start of the server's message. `StatusError.quotable_message` decides whether the rest may be shown.
 """
 
 import enum
@@ -16,6 +15,7 @@ from urllib.parse import unquote
 from controller.api import KINDS
 from controller.harness import quoted
 from informers import StatusError, StatusKind
+from informers.errors import FORBIDDEN_PREFIX
 
 MAY_NOT: Final = "the operator may not "
 """The first words of each message about a refusal by the API server. `doctor` looks for them."""
@@ -27,12 +27,11 @@ _REQUEST = re.compile(
 _VERBS = {"GET": "read", "POST": "create", "DELETE": "delete"}
 _KINDS = {each.plural: each.kind for each in KINDS} | {"secrets": "Secret"}
 
-_FORBIDDEN = r"""(\S+ (".*?" )?is forbidden: )?"""
 _NO_PERMISSION = re.compile(
-    _FORBIDDEN + r'(User ".*?" cannot (?P<verb>\w+) resource "(?P<resource>[\w./-]+)"'
+    FORBIDDEN_PREFIX + r'(User ".*?" cannot (?P<verb>\w+) resource "(?P<resource>[\w./-]+)"'
     r"|cannot set (blockOwnerDeletion|an ownerRef))"
 )
-_QUOTA = re.compile(_FORBIDDEN + r"exceeded quota: (?P<name>[\w.-]+),")
+_QUOTA = re.compile(FORBIDDEN_PREFIX + r"exceeded quota: (?P<name>[\w.-]+),")
 _WEBHOOK_DOWN = re.compile(r'Internal error occurred: failed calling webhook "(?P<name>[\w.-]+)"')
 # The API server passes these errors of etcd's client on with HTTP 500.
 _TOO_LARGE = re.compile(r"etcdserver: request is too large|rpc error: code = ResourceExhausted")
@@ -104,7 +103,7 @@ def _by_admission(error: StatusError) -> Refusal | None:
     if denial is None:
         return None
     why = f"the {denial.kind} {denial.name} refuses that"
-    if error.is_secret_write:
+    if not error.quotable_message:
         why += " (its message is left out, because it could quote the Secret)"
     elif denial.explanation:
         why += f": {quoted(denial.explanation)}"
@@ -129,10 +128,7 @@ def _by_message(error: StatusError) -> Refusal | None:
 
 
 def _by_kind(error: StatusError) -> Refusal | None:
-    said = f"HTTP {error.code}"
-    request = _REQUEST.fullmatch(error.request)
-    if error.message and request and request["plural"] != "secrets":
-        said = quoted(error.message)
+    said = quoted(error.quotable_message) if error.quotable_message else f"HTTP {error.code}"
     match error.kind:
         case StatusKind.NAMESPACE_TERMINATING:
             why = "the namespace is being deleted"
@@ -162,5 +158,5 @@ def _by_validation(error: StatusError) -> Refusal:
     why = f"the API server finds {', '.join(fields[:3]) or 'the object'} invalid"
     # The operator writes the whole of a status or of a new object, so the user cannot correct it.
     is_ours = error.request.startswith("POST ") or any(e.startswith("status") for e in fields)
-    is_custom = not error.is_secret_write
-    return Refusal(Cause.INVALID, why, _APPLY_CRDS if is_ours and is_custom else "Correct that")
+    is_fault_of_crd = is_ours and not error.is_secret_write
+    return Refusal(Cause.INVALID, why, _APPLY_CRDS if is_fault_of_crd else "Correct that")

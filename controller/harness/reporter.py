@@ -257,7 +257,7 @@ def _describe_crd_fault(resource: Resource, error: Exception) -> str:
     """Explain how to fix the CRD if it made a status write fail. Return "" for other errors."""
     if isinstance(error, StatusError) and error.kind is StatusKind.SCHEMA_MISMATCH:
         return (
-            f"the CRD of {resource.kind} lacks a field: {quoted(error.message)}. "
+            f"the CRD of {resource.kind} lacks a field: {quoted(error.quotable_message)}. "
             "Add that field to its schema"
         )
     return str(error) if isinstance(error, NoStatusSubresource) else ""

@@ -107,6 +107,23 @@ def test_message_names_the_write_and_the_cause_and_quotes_no_secret(
 
 
 @pytest.mark.parametrize(
+    ("request_line", "is_quoted"),
+    [
+        (f"POST {SECRETS}", False),
+        (f"PUT {SECRETS}/pw", False),
+        (f"PATCH {SECRETS}/pw", False),
+        (f"DELETE {SECRETS}/pw", False),
+        (f"GET {SECRETS}/pw", True),
+        (f"PATCH {USERS}/secrets", True),
+    ],
+)
+def test_status_and_log_both_quote_the_server_unless_a_secret_is_written(request_line, is_quoted):
+    error = refused(request_line, 403, "Forbidden", ECHO)
+    texts = (error.quotable_message, str(error), explain(error).message)
+    assert [ECHO in each for each in texts] == [is_quoted] * 3
+
+
+@pytest.mark.parametrize(
     ("request_line", "field", "remedy"),
     [
         (f"PATCH {USERS}/kim", "spec.email", "Correct that"),
