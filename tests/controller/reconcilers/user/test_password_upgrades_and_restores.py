@@ -77,6 +77,23 @@ def allow_secrets(bed):
 # --- An lldap that reports no password dates, and its upgrade --------------------------------
 
 
+def test_change_to_generate_once_keeps_password_of_account_that_was_disabled_before_upgrade():
+    """The upgrade's date hides whether a password was set while the account was disabled."""
+    bed = without_dates()
+    bed.user("alice", disabled=True, deletionPolicy="Retain")
+    bed.settle()
+    bed.delete("LldapUser", "alice")
+    bed.settle()
+    bed.lldap.set_password("alice", "chosen before the upgrade")
+    upgrade_lldap(bed)
+    accounts.with_password(bed, policy="Manage")
+    bed.run(3)
+    bed.user("alice", passwordPolicy="GenerateOnce")
+    bed.run(3)
+    assert bed.login("alice", "chosen before the upgrade") == 200
+    assert "reset-password" in bed.message("LldapUser", "alice")
+
+
 def test_delayed_first_password_does_not_replace_chosen_password_on_old_lldap():
     bed = without_dates()
     forbid_secrets(bed)

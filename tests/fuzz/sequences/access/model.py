@@ -355,6 +355,11 @@ class Model(MembershipRules, RecycleBinRules):
                 if self.dates != "none":
                     entry.lacks_password = "never set" if is_new else "revoked"
                     entry.is_undated = not self.either(f"{name} was locked out again since")
+                    # That date could also be of a password that a person has set. Only enabling
+                    # with GenerateOnce replaces such a password, and a later change of the policy
+                    # does not.
+                    if entry.is_undated and not is_new and self.policy(name) != "GenerateOnce":
+                        entry.lacks_password = ""
             is_begun = entry.is_half_locked and self.either(f"the lock-out of {name} had begun")
             if (entry.disabled or is_begun) and is_new:
                 # An account that never had a password counts as new when it is enabled again.

@@ -2323,3 +2323,15 @@ deletions in two namespaces are held only with the scope Cluster:
 deletions in two namespaces are not held with the scope Namespace:
   settings: {recycle_bin: true, deletion_delay: 30, mass_deletion_scope: Namespace}
   steps: *two-namespaces
+a change to GenerateOnce sets no password on an account that was enabled after an upgrade of lldap:
+  settings: {dates: none}
+  steps:
+    - [create, bob, {deletionPolicy: Retain, expiresAt: '2030-01-01'}]
+    - [settle]
+    - [delete, bob, background]
+    - [settle]
+    - [upgrade_lldap]
+    - [create, bob, {passwordPolicy: Manage}]
+    - [reconcile, 3]
+    - [edit, bob, {passwordPolicy: GenerateOnce}]
+    - [settle]
