@@ -40,9 +40,11 @@ from controller.ownership.returning import (
     other_person_error,
     rebuild_advice,
 )
-from controller.ownership.transfer import Transfers, how_to_move, successor_key
+from controller.ownership.transfer import Transfers, has_left_invitation, how_to_move, successor_key
 
 _WAIT_FOR_DELETION = "That object is being deleted: wait, or see what its condition Ready says"
+WAIT_FOR_RENAME = "That object is renaming its group: wait, or see what its condition Ready says"
+RENAME_OTHER_FIRST = "Choose another displayName, or rename the other group first"
 
 
 class AdoptionState(enum.Enum):
@@ -148,6 +150,10 @@ class AdoptionRules:
             advice = "Delete one of the two objects"
             if ranked[0].namespace != resource.namespace:
                 advice = _choose_another_name(resource)
+            if self._ownership.owns_group(resource):
+                # Deleting either object would delete a group. The other group's rename may also be
+                # in a manifest that has not been applied yet.
+                advice = RENAME_OTHER_FIRST
             if ranked[0].deleting:
                 advice = _WAIT_FOR_DELETION
             raise fail(
@@ -202,8 +208,12 @@ class AdoptionRules:
         """Raise a Conflict error if the lldap entry belongs to, or is reserved for, another owner.
 
         The check passes if the owner attribute is missing, names an object that is known to be gone
-        (see `Ownership.dead`), or is an invitation for this object.
+        (see `Ownership.dead`), or is an invitation for this object. An invitation does not exclude
+        the manifest that left it behind either, because applying that manifest again is the way to
+        disable a retained account.
         """
+        if has_left_invitation(resource, entry) and self._may_take_back(resource, entry):
+            return
         match owner_attr := parse_owner(entry.attributes):
             case OwnerAttribute() if not self._ownership.dead(kind_of(entry), owner_attr):
                 raise self._owned_error(resource, entry, owner_attr)
@@ -263,10 +273,12 @@ class AdoptionRules:
         may_inherit = self._transfers.may_inherit(owner, entry, resource)
         if may_inherit and owner.deleting:
             return _WAIT_FOR_DELETION
+        if is_group and lldap_name_of(owner) != name_of(entry):
+            return WAIT_FOR_RENAME
         if may_inherit and successor_key(owner) == resource.key:
             return (
-                f"This object is the named successor, and gets the {thing} when {owner.key} is "
-                "deleted"
+                f"This object is the named successor, and is next in line for the {thing} when "
+                f"{owner.key} is deleted"
             )
         if may_inherit and owner.namespace == resource.namespace:
             return "Delete one of the two objects"

@@ -35,7 +35,8 @@ class OwnerOrigin(enum.StrEnum):
     """Whether an lldap account or group was created or adopted by the operator.
 
     This is the first word of the owner attribute. A new owner inherits the origin when the entry is
-    handed over, taken back by its namespace, or restored from the recycle bin.
+    handed over, taken back by its namespace, or restored from the recycle bin. `OwnerWriter` makes
+    one exception, so that a hand-over does not undo `deletionPolicy: Retain`.
     """
 
     CREATED = "created"

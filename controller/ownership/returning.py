@@ -27,6 +27,7 @@ from controller.ownership.recyclestate import (
     recycle_state,
     recycled_groups,
 )
+from controller.ownership.transfer import has_left_invitation
 from lldap import Mirror, User
 from lldap.names import email_key
 
@@ -53,7 +54,8 @@ def is_other_person(resource: Resource, entry: Entry) -> bool:
     That is assumed if the account has known e-mail addresses and spec.email matches none of them.
     Only these accounts are checked:
 
-    - An account that a deleted object has retained, unless the account has an invitation.
+    - An account that a deleted object has retained. An account with an invitation is checked only
+      for the manifest that left the invitation behind.
     - An account in the recycle bin, if its lock-out has begun or the LldapUser was created after
       the deletion delay had ended.
 
@@ -68,7 +70,7 @@ def is_other_person(resource: Resource, entry: Entry) -> bool:
         is_late = state.is_locked_out or (created is not None and created >= delay_end)
         if not is_late or resource.key == state.successor:
             return False
-    elif not is_retained(entry):
+    elif not (is_retained(entry) or has_left_invitation(resource, entry)):
         return False
     known = _known_addresses(entry)
     wanted = email_key(str(resource.spec.get("email", "")))

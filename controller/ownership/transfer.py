@@ -18,7 +18,8 @@ from controller.kubernetes.resource import (
     reserves_name,
 )
 from controller.ownership.entries import Entry, kind_of, name_of
-from controller.ownership.ownerattribute import Invitation
+from controller.ownership.formerowner import noted_owner
+from controller.ownership.ownerattribute import Invitation, parse_owner
 from controller.ownership.ownership import Ownership
 from controller.ownership.ranking import rank_candidates
 from lldap import User
@@ -40,6 +41,21 @@ def successor_key(owner: Resource) -> str:
     text = str(owner.annotations.get(SUCCESSOR_ANNOTATION, "")).strip()
     namespace, _, name = text.rpartition("/")
     return text and f"{namespace or owner.namespace}/{name}"
+
+
+def has_left_invitation(resource: Resource, entry: Entry) -> bool:
+    """Return whether the same manifest left the entry's invitation behind when it was deleted.
+
+    The entry's former owner then has the object's namespace and name, and the invitation is for the
+    object that the successor annotation names.
+    """
+    invitation = parse_owner(entry.attributes)
+    if not isinstance(invitation, Invitation) or invitation.key != successor_key(resource):
+        return False
+    former = noted_owner(entry)
+    if former is None:
+        return False
+    return former.key == resource.key and former.instance == invitation.instance
 
 
 def raise_if_successor_suspended(

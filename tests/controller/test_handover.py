@@ -72,7 +72,7 @@ def test_deleting_owner_hands_entry_to_successor_in_same_namespace_under_any_pol
     assert (directory.uuid("alice"), directory.group_uuid("devs")) == uuids
     assert directory.members("devs") == {"alice"}
     assert bed.login("alice", "first-password") == 200
-    origin = "adopted" if by_hand else "created"
+    origin = "adopted" if by_hand or policy == "Retain" else "created"
     second = uid(bed, "LldapUser", "second")
     assert directory.owner_attr("alice") == owner_attr(second, "second", origin=origin)
     group = uid(bed, "LldapGroup", "second")

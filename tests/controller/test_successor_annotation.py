@@ -138,13 +138,94 @@ def test_retained_account_waits_for_a_late_successor_which_says_that_it_would_ke
 
 
 @pytest.mark.parametrize("annotates_first", [True, False])
-def test_named_successor_is_told_that_it_gets_the_account(annotates_first):
+def test_named_successor_is_told_that_it_is_next_in_line(annotates_first):
     bed = Bed()
     carol(bed, "team-a/carol", "team-b/carol" if annotates_first else None)
     carol(bed, "team-b/carol")
     carol(bed, "team-a/carol", "team-b/carol")
     assert bed.message(USER, "carol", "team-b").startswith(
         "user carol belongs to LldapUser team-a/carol: team-b/carol changes nothing. This object "
-        "is the named successor, and gets the account when team-a/carol is deleted"
+        "is the named successor, and is next in line for the account when team-a/carol is deleted"
     )
     assert "team-b" not in bed.message(USER, "carol")
+
+
+@pytest.mark.parametrize("successor", ["team-b/carol", None])
+@pytest.mark.parametrize("paused", ["false", "true"])
+def test_deleting_a_copy_that_inherited_a_retained_account_keeps_the_account(paused, successor):
+    bed = Bed()
+    carol(bed, "team-a/carol", successor, deletionPolicy="Retain")
+    bed.lldap.set_password("carol", OWN_PASSWORD)
+    carol(bed, "team-a/copy", annotations={PAUSED_ANNOTATION: paused})
+    delete(bed, "team-a/carol")
+    carol(bed, "team-a/copy", annotations={PAUSED_ANNOTATION: "false"})
+    assert owner(bed) == "team-a/copy"
+    assert "Deleting this object keeps the adopted account" in bed.message(USER, "copy")
+    carol(bed, "team-b/carol")
+    delete(bed, "team-a/copy")
+    assert bed.login("carol", OWN_PASSWORD) == 200
+
+
+def test_deleting_a_copy_that_inherited_a_retained_group_keeps_the_group():
+    bed = Bed()
+    bed.group("staff", deletionPolicy="Retain")
+    bed.settle()
+    uuid = Directory(bed).group_uuid("staff")
+    bed.apply("LldapGroup", "copy", {"displayName": "staff"})
+    for name in ("staff", "copy"):
+        bed.run(2)
+        bed.delete("LldapGroup", name)
+    bed.run(2)
+    assert not bed.exists("LldapGroup", "copy")
+    assert Directory(bed).group_uuid("staff") == uuid
+
+
+@pytest.mark.parametrize(
+    ("successor", "old", "new"),
+    [
+        ("team-a/heir", {"deletionPolicy": "Retain"}, {}),
+        (None, {"deletionPolicy": "Retain"}, {"deletionPolicy": "Retain"}),
+        (None, {}, {}),
+    ],
+    ids=["named", "both retain", "neither retains"],
+)
+def test_account_still_counts_as_created_if_heir_is_named_or_has_same_policy(successor, old, new):
+    bed = Bed()
+    carol(bed, "team-a/carol", successor, **old)
+    carol(bed, "team-a/heir", **new)
+    delete(bed, "team-a/carol")
+    assert bed.get(USER, "heir")["status"]["origin"] == "Created"
+
+
+def retained_for_a_former_object():
+    """Return a test bed in which the deleted team-b/new has left an invitation for team-b/carol."""
+    bed = Bed(adoption=Adoption.NEVER)
+    carol(bed, "team-b/new", "team-b/carol", deletionPolicy="Retain")
+    bed.lldap.set_password("carol", OWN_PASSWORD)
+    delete(bed, "team-b/new")
+    return bed
+
+
+def test_manifest_with_a_stale_annotation_can_disable_the_account_that_it_retained():
+    bed = retained_for_a_former_object()
+    carol(bed, "team-b/new", "team-b/carol", deletionPolicy="Retain", disabled=True)
+    assert owner(bed) == "team-b/new"
+    assert bed.login("carol", OWN_PASSWORD) == 401
+
+
+@pytest.mark.parametrize(
+    ("key", "successor", "spec"),
+    [
+        ("team-b/other", "team-b/carol", {}),
+        ("team-a/new", "team-b/carol", {}),
+        ("team-b/new", "team-b/third", {}),
+        ("team-b/new", "team-b/carol", {"email": "another.carol@example.org"}),
+    ],
+    ids=["name", "namespace", "successor", "person"],
+)
+def test_invitation_excludes_a_manifest_that_differs_from_the_deleted_one(key, successor, spec):
+    bed = retained_for_a_former_object()
+    carol(bed, key, successor, **spec)
+    namespace, name = key.split("/")
+    assert bed.ready(USER, name, namespace) == ("False", "Conflict")
+    assert Directory(bed).owner_attr("carol") == "invite default team-b/carol"

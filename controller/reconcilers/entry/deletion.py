@@ -314,7 +314,8 @@ class EntryDeletion:
 
     def _retain(self, resource: Resource, entry: Entry) -> None:
         invitation = self.transfers.invitation_to_leave(resource, entry)
-        self.owners.disown(resource, entry, invitation, self.bin.counted_at(resource))
+        heir = next(iter(self.transfers.successor_candidates(resource, entry)), None)
+        self.owners.disown(resource, entry, invitation, self.bin.counted_at(resource), heir)
         self.directory.reread(entry)
         self.bin.enqueue_deleted_with(resource)
         note = f"{describe_entry(entry)} stays in lldap, unmanaged"

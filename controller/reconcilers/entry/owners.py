@@ -3,6 +3,7 @@
 import datetime
 from dataclasses import dataclass
 
+from controller.access.specs import says_retain
 from controller.api import webui
 from controller.api.names import FORMER_OWNER_ATTRIBUTE, OWNER_ATTRIBUTE, RECYCLE_BIN_ATTRIBUTE
 from controller.configuration.settings import Settings
@@ -22,6 +23,7 @@ from controller.ownership.ownership import Ownership
 from controller.ownership.recyclestate import describe_stay, recycle_state
 from controller.ownership.returning import real_addresses
 from controller.ownership.status import OwnershipStatus
+from controller.ownership.transfer import successor_key
 from controller.reconcilers.common.changes import Update
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.recyclebin.restorer import Restorer
@@ -88,8 +90,8 @@ class OwnerWriter:
         return adopted
 
     def hand_over(self, resource: Resource, entry: Entry, successor: Resource) -> None:
-        """Make `successor` the owner, keeping the entry's origin (created or adopted)."""
-        origin = self.ownership.origin(resource, entry) or OwnerOrigin.ADOPTED
+        """Make `successor` the owner of the account or group that `resource` owns."""
+        origin = self._origin_for(successor, resource, entry)
         note = former_owner_values(None, self.ownership.taken_from(resource, entry))
         self._write(entry, str(self.ownership.new_owner_attribute(successor, origin)), note)
 
@@ -99,17 +101,33 @@ class OwnerWriter:
         entry: Entry,
         invitation: Invitation | None,
         deleted_at: datetime.datetime | None,
+        heir: Resource | None,
     ) -> None:
         """Remove the object as the owner, and record it in the attribute `kubernetes-former-owner`.
 
         If there is an `invitation`, write it to the owner attribute. It reserves the account or
-        group for the object that the successor annotation names.
+        group for the object that the successor annotation names. `heir` is the paused object that
+        will take the account or group when it is resumed, or None.
         """
-        origin = self.ownership.origin(resource, entry) or OwnerOrigin.ADOPTED
+        origin = self._origin_for(heir, resource, entry)
         owner_attr = self.ownership.new_owner_attribute(resource, origin)
         email = min(real_addresses(resource.spec.get("email")), default="")
         note = former_owner_values(owner_attr, self.ownership.taken_from(resource, entry), email)
         self._write(entry, str(invitation or ""), (*note, *deletion_values(deleted_at)))
+
+    def _origin_for(self, heir: Resource | None, owner: Resource, entry: Entry) -> OwnerOrigin:
+        """Return the origin (created or adopted) that `owner` passes on with its account or group.
+
+        An object without a deletion policy deletes an entry whose origin is `created`. So an heir
+        that would drop the owner's Retain gets the origin `adopted`, unless the successor
+        annotation names that heir. Otherwise deleting a forgotten copy of a manifest would delete
+        an account that its owner had retained.
+        """
+        origin = self.ownership.origin(owner, entry) or OwnerOrigin.ADOPTED
+        if heir is None or heir.key == successor_key(owner):
+            return origin
+        drops_retain = says_retain(owner) and not says_retain(heir)
+        return OwnerOrigin.ADOPTED if drops_retain else origin
 
     def _write(
         self,

@@ -9,7 +9,7 @@ from controller.access.formergroups import is_former_object
 from controller.api import LLDAP_GROUP, GroupSpec, Target
 from controller.api.reasons import Reason
 from controller.harness import Outcome, Resource, fail
-from controller.ownership.adoption import AdoptionRules
+from controller.ownership.adoption import RENAME_OTHER_FIRST, WAIT_FOR_RENAME, AdoptionRules
 from controller.ownership.entries import (
     NAME_FREED_SECONDS,
     is_built_in,
@@ -195,10 +195,12 @@ class GroupReconciler:
         if other is not None and other.id != ctx.observed_entry.id:
             owner_attr = parse_owner(other.attributes)
             whose = f" of {owner_attr.key}" if isinstance(owner_attr, OwnerAttribute) else ""
+            owner = self.ownership.owner(other)
+            is_renamed = owner is not None and lldap_name_of(owner) != name_of(other)
             raise fail(
                 Reason.CONFLICT,
                 f"group {name} keeps its name: lldap has another group {other.display_name}"
-                f"{whose}. Choose another displayName, or remove that group; to swap two names, "
-                "give one of the groups a temporary one first",
+                f"{whose}. {WAIT_FOR_RENAME if is_renamed else RENAME_OTHER_FIRST}. To swap two "
+                "names, give one of the groups a temporary one first",
                 after=self.adoption.retry_after(other),
             )

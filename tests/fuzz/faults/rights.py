@@ -374,7 +374,10 @@ class Rights:
             owner = self._stores.by_uid(found.uid)
             if owner is not None and labelled(owner) and found.instance == "default":
                 yield f"it belongs to {found.key}, which lives"
-        if isinstance(found, Invitation) and found.key != key_of(obj):
+        former = _former_owner(row)
+        is_back = isinstance(former, OwnerAttribute) and former.key == key_of(obj)
+        allowed = {key_of(obj), _successor(obj) if is_back else None}
+        if isinstance(found, Invitation) and found.key not in allowed:
             yield f"it is kept for {found.key}"
         free = found is None and not sealed_account(obj, row.columns["uuid"])
         if free and not self._adoptable(obj, row):
@@ -382,7 +385,7 @@ class Rights:
 
     def _adoptable(self, obj, row):
         adoption = self._bed.operator.settings.adoption
-        former = parse_owner({OWNER_ATTRIBUTE: row.attributes.get(FORMER_OWNER_ATTRIBUTE, ())})
+        former = _former_owner(row)
         was_here = (
             isinstance(former, OwnerAttribute) and former.namespace == obj["metadata"]["namespace"]
         )
@@ -403,9 +406,23 @@ class Rights:
         if heir is None:
             yield f"the mark of nobody: {target}"
             return
+        if deleting(heir):
+            yield f"{key_of(heir)} is being deleted"
+        if key_of(heir) != named:
+            yield from self._inherits_unnamed(obj, heir, target)
+
+    def _inherits_unnamed(self, obj, heir, target):
+        """Check a hand-over to an object that the successor annotation of `obj` does not name."""
         beside = heir["metadata"]["namespace"] == obj["metadata"]["namespace"]
-        if deleting(heir) or not (key_of(heir) == named if named else beside):
-            yield f"{key_of(heir)} cannot inherit"
+        if not beside and self._bed.operator.settings.adoption is not Adoption.ALWAYS:
+            yield f"{key_of(heir)} is in another namespace"
+        for other in self._stores.objects(obj["kind"]):
+            is_named = key_of(other) == _successor(obj) != key_of(obj)
+            is_waiting = labelled(other) and not deleting(other)
+            if is_named and is_waiting and _lldap_name(other) == _lldap_name(heir):
+                yield f"the named successor {key_of(other)} comes before {key_of(heir)}"
+        if _says_retain(obj) and not _says_retain(heir) and target.origin.value == "created":
+            yield f"{key_of(heir)} gets a right to delete that the old object did not have"
 
     def _deletion(self, obj, row, *, delayed=True):
         yield from self._held(obj, row)
@@ -514,6 +531,19 @@ def _shape(obj):
 
 def _inserted(attributes):
     return {each["name"]: each["value"] for each in attributes}
+
+
+def _former_owner(row):
+    return parse_owner({OWNER_ATTRIBUTE: row.attributes.get(FORMER_OWNER_ATTRIBUTE, ())})
+
+
+def _lldap_name(obj):
+    spec = obj["spec"]
+    return user_key(spec["username"]) if "username" in spec else group_key(spec["displayName"])
+
+
+def _says_retain(obj):
+    return obj["spec"].get("deletionPolicy") == "Retain"
 
 
 def _successor(obj):

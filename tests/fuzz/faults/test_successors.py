@@ -3,6 +3,7 @@
 import pytest
 
 from controller.api import DRY_RUN_ANNOTATION, INSTANCE_LABEL, PAUSED_ANNOTATION
+from controller.api.names import SUCCESSOR_ANNOTATION
 from tests.fuzz.faults.bed import FaultBed
 from tests.fuzz.faults.plan import Fault
 from tests.fuzz.faults.workloads.common import GROUP, USER
@@ -123,3 +124,33 @@ def test_account_is_kept_when_successor_is_on_later_page_of_list(monkeypatch):
     bed = _pruned_then_applied()
     bed.work(DELAY + 30)
     assert bed.directory.has_user("alice")
+
+
+@pytest.mark.parametrize("keeps_origin", [False, True])
+def test_harness_lets_a_copy_inherit_a_retained_account_only_as_adopted(monkeypatch, keeps_origin):
+    """The named successor does not exist, so the object in the same namespace is next in line."""
+    if keeps_origin:
+        monkeypatch.setattr("controller.reconcilers.entry.owners.says_retain", lambda _: False)
+    bed = FaultBed()
+    bed.apply(USER, "alice", SPEC | {"deletionPolicy": "Retain"})
+    bed.annotate(USER, "alice", "successor", "team-b/alice")
+    bed.work(10)
+    bed.apply(USER, "copy", SPEC)
+    bed.delete(USER, "alice")
+    bed.work(10)
+    assert "team-a/copy" in bed.directory.owner_attr("alice")
+    violations = list(map(str, bed.safety.violations))
+    assert ["a right to delete" in each for each in violations] == [True] * keeps_origin
+
+
+def test_harness_lets_a_manifest_take_back_the_account_that_it_kept_for_a_successor():
+    bed = FaultBed()
+    named = {"annotations": {SUCCESSOR_ANNOTATION: "team-b/alice"}}
+    bed.apply(USER, "alice", SPEC | {"deletionPolicy": "Retain"}, **named)
+    bed.work(10)
+    bed.delete(USER, "alice")
+    bed.work(10)
+    bed.apply(USER, "alice", SPEC, **named)
+    bed.work(10)
+    assert "team-a/alice" in bed.directory.owner_attr("alice")
+    assert not bed.safety.violations

@@ -1,5 +1,9 @@
 """Tests that changing displayName renames the group, or reports a conflict if the name is taken."""
 
+import re
+
+import pytest
+
 from sandbox.lldap.faults import answer, on
 from tests.support.accounts import attributes
 from tests.support.bed import Bed
@@ -107,6 +111,27 @@ def test_chain_of_renames_completes_when_each_group_takes_next_groups_name():
     bed.run(60, step=5)
     assert group_ids(bed) == {f"c{number + 1}": ids[f"c{number}"] for number in range(6)}
     assert all(bed.ready("LldapGroup", f"c{number}") == VERIFIED for number in range(6))
+
+
+@pytest.mark.parametrize(
+    ("waiting", "is_renamed", "advice"),
+    [
+        ("red", False, "or rename the other group first"),
+        ("red", True, "That object is renaming its group: wait"),
+        ("new", True, "That object is renaming its group: wait"),
+    ],
+    ids=["other rename not applied yet", "rename", "new group"],
+)
+def test_group_that_waits_for_a_rename_does_not_advise_deleting(waiting, is_renamed, advice):
+    bed = bed_with("Red", "Blue", "Green")
+    if is_renamed:
+        # This rename cannot finish, because the name Green is taken.
+        group_named(bed, "blue", "Green")
+    group_named(bed, waiting, "Blue")
+    bed.run(10)
+    message = bed.message("LldapGroup", waiting)
+    assert advice in message
+    assert not re.search("delete|remove", message, re.IGNORECASE)
 
 
 def with_a_name_that_is_given_up(attempts):
