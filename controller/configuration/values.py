@@ -21,8 +21,16 @@ from controller.api import INSTANCE_MAX_LENGTH
 _LABEL: Final = r"[a-z0-9]([-a-z0-9]*[a-z0-9])?"
 _NAME_PART: Final = re.compile(r"[A-Za-z][-A-Za-z0-9]*=[^,=]+")
 _NUMBER: Final = r"[0-9]{1,9}(?:\.[0-9]{1,9})?"
-_UNITS: Final = {"ms": 0.001, "sec": 1, "s": 1, "min": 60, "m": 60, "h": 3600, "d": 86_400}
-_TIME_PART: Final = rf"({_NUMBER}) ?({'|'.join(_UNITS)}) ?"
+# A capital M is no unit, because it can mean months as well as minutes.
+_UNITS: Final = {
+    "ms|(?i:milliseconds?)": 0.001,
+    "(?i:s|secs?|seconds?)": 1,
+    "m|(?i:mins?|minutes?)": 60,
+    "(?i:h|hrs?|hours?)": 3600,
+    "(?i:d|days?)": 86_400,
+    "(?i:w|weeks?)": 604_800,
+}
+_TIME_PART: Final = rf"({_NUMBER}) *({'|'.join(_UNITS)})(?![A-Za-z]) *"
 _BOOLEANS: Final = {
     **dict.fromkeys(("true", "t", "yes", "y", "on", "1"), True),
     **dict.fromkeys(("false", "f", "no", "n", "off", "0"), False),
@@ -386,12 +394,19 @@ def choice(kind: type[E], **synonyms: E) -> Callable[[str], E]:
 
 
 def seconds(text: str) -> float:
-    """Parse a number of seconds, or a duration with units such as `1h30m`, into seconds."""
+    """Parse a number of seconds, or a duration such as `1h30m` or `7 days`, into seconds."""
     if re.fullmatch(_NUMBER, text):
         return float(text)
     if not re.fullmatch(f"({_TIME_PART})+", text):
-        raise ValueError(f"{text!r} is not a time. Write seconds such as 2.5, or 90s, 10m, 1h30m.")
-    value = sum(float(number) * _UNITS[unit] for number, unit in re.findall(_TIME_PART, text))
+        raise ValueError(
+            f"{text!r} is not a time. Write seconds such as 2.5, or 90s, 10m, 1h30m, 7d, 2 weeks."
+        )
+    value = sum(
+        float(number) * length
+        for number, unit in re.findall(_TIME_PART, text)
+        for spellings, length in _UNITS.items()
+        if re.fullmatch(spellings, unit)
+    )
     if value > MAX_SECONDS:
         raise ValueError(f"{text!r} is more than {MAX_SECONDS:,} seconds. Write less.")
     return value

@@ -52,7 +52,8 @@ cluster.
 
 - Booleans are `true`, `yes`, `on` or `1`, and `false`, `no`, `off` or `0`. Letter case is ignored,
   also in choices such as `Always`.
-- A duration is a number of seconds, or has units: `500ms`, `90s`, `10m`, `1h30m`, `1d`.
+- A duration is a number of seconds, or has units: `500ms`, `90s`, `10m`, `1h30m`, `7d`, `2w`.
+  Units may be spelt out, as in `7 days`.
 - Spaces and quotes around a value are dropped, except around the password. If the password ends
   with a newline, the operator tries it without the newline first, and then with it."""
 

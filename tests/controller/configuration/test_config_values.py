@@ -224,7 +224,14 @@ def test_misspelt_ldap_url_and_base_dn_variables_cause_warning_instead_of_error(
         ("LLDAP_ALLOW_UNMANAGED_REFERENCES", "yes", True),
         ("RESYNC_SECONDS", "1h30m", 5400),
         ("RESYNC_SECONDS", "5 min", 300),
+        ("RESYNC_SECONDS", "5 minutes", 300),
+        ("RESYNC_SECONDS", "1 Hour 30 mins 1 second", 5401),
+        ("RESYNC_SECONDS", "7 days", 604_800),
+        ("RESYNC_SECONDS", "7D", 604_800),
+        ("RESYNC_SECONDS", "1w", 604_800),
+        ("RESYNC_SECONDS", "2 weeks", 1_209_600),
         ("RETRY_SECONDS", "500ms", 0.5),
+        ("RETRY_SECONDS", "500 milliseconds", 0.5),
         ("LEASE_SECONDS", "1m", 60),
         ("METRICS_ADDRESS", "9090", ("", 9090)),
         ("METRICS_ADDRESS", "off", None),
@@ -239,6 +246,11 @@ def test_misspelt_ldap_url_and_base_dn_variables_cause_warning_instead_of_error(
 )
 def test_load_accepts_alternative_spellings_of_values(name, text, value):
     assert getattr(made(**{name: text}), name.lower()) == value
+
+
+@pytest.mark.parametrize("text", ["1M", "1 month", "2 years", "days", "7 days ago", "1,5 days"])
+def test_duration_with_unknown_or_ambiguous_unit_is_refused_with_examples(text):
+    assert "10m, 1h30m, 7d, 2 weeks" in mistakes(RESYNC_SECONDS=text)["RESYNC_SECONDS"]
 
 
 @pytest.mark.parametrize("name", [name.upper() for name in VARIABLES if name.endswith("_file")])
