@@ -16,7 +16,6 @@ The operator does not publish its settings, so there are two ways to notice this
 """
 
 import datetime
-import difflib
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Final
@@ -27,14 +26,11 @@ from controller.commands.plugin.discovery import Found
 from controller.commands.plugin.ownsettings import OwnSettings
 from controller.commands.plugin.reader import Reader
 from controller.commands.plugin.rollout import Obstacle, Rollout, start_of
+from controller.commands.plugin.variablenames import intended_setting, is_known, looks_like_setting
 from controller.commands.terminal.text import join_names
 from controller.configuration.config import VARIABLES, ConfigError, detect, flag_of, load
 from informers import Object
 
-_KNOWN: Final = [name.upper() for name in VARIABLES]
-# The difflib similarity from which an unknown name is reported as a misspelt setting. It is lower
-# than the similarity that stops the operator's start, because a finding does no harm.
-_SIMILAR: Final = 0.8
 # These settings belong to one process, so they are neither validated nor compared.
 _OF_ONE_PROCESS: Final = frozenset({"pod_name", "pod_namespace", "kubeconfig"})
 
@@ -144,14 +140,16 @@ class RunningOperator:
         return {}
 
     def _ignored_settings(self, but: Mapping[str, Mismatch]) -> Iterator[Mismatch]:
-        """Yield a mismatch for each unknown variable that looks like a setting of the operator.
+        """Yield a mismatch for each unknown variable that is meant as a setting of the operator.
 
-        Other variables, such as HTTPS_PROXY or TZ, are meant for the libraries.
+        Every key of the user's own ConfigMap is meant as one. Any other variable counts only if it
+        looks like a setting, because a platform may give the same variables to all its containers.
         """
-        for name in sorted(self._container.variable_names() - {*_KNOWN, *but}):
-            meant = difflib.get_close_matches(name.upper(), _KNOWN, n=1, cutoff=_SIMILAR)
-            if (meant or name.startswith("LLDAP_")) and not self._container.refers_to(name):
-                advice = f"Write {meant[0]}, or leave it out" if meant else "Leave it out"
+        names = {*filter(looks_like_setting, self._container.variable_names())}
+        for name in sorted((names | self.own_settings.names()) - but.keys()):
+            if not (is_known(name) or self._container.refers_to(name)):
+                meant = intended_setting(name)
+                advice = f"Write {meant}, or leave it out" if meant else "Leave it out"
                 found = f"is not a known variable, so the operator ignores it. {advice}"
                 yield Mismatch(name, found, _correct(self.deployment))
 

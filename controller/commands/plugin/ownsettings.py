@@ -12,6 +12,7 @@ from typing import Final
 
 from controller.commands.plugin.container import Container
 from controller.commands.plugin.reader import NotAllowedError
+from controller.commands.plugin.variablenames import SETTINGS, is_known
 from controller.configuration.config import VARIABLES
 
 _OPERATOR: Final = "lldap-operator"
@@ -51,12 +52,16 @@ class OwnSettings:
         names = (e for e in VARIABLES if not e.startswith("pod_") and not e.endswith("_file"))
         return all(self._has_value(each, SHIPPED.get(each.upper(), "")) for each in names)
 
+    def names(self) -> set[str]:
+        """Return the keys of this ConfigMap, which are none if it does not exist."""
+        return set(self._read() or ())
+
     def without_effect(self) -> list[str]:
         """Return the settings in this ConfigMap for which the operator gets another value."""
         return sorted(
             name
             for name, value in (self._read() or {}).items()
-            if name.lower() in VARIABLES and not self._has_value(name.lower(), value)
+            if name in SETTINGS and not self._has_value(name.lower(), value)
         )
 
     def overridden(self) -> dict[str, list[str]]:
@@ -66,7 +71,7 @@ class OwnSettings:
         """
         if not self.is_read:
             return {}
-        own = self._read() or {}
+        own = {name: value for name, value in (self._read() or {}).items() if is_known(name)}
         sources = self._container.config_maps()
         found = {
             source: sorted(

@@ -45,6 +45,33 @@ def test_unedited_manifest_without_own_config_map_is_reported():
     assert f"-> apply your {NAME}.yaml" in found
 
 
+@pytest.mark.parametrize(
+    ("key", "advice"),
+    [
+        ("ADOPTION", "Write LLDAP_ADOPTION, or"),
+        ("CLUSTER_ID", "Write LLDAP_CLUSTER_ID, or"),
+        ("lldap_adoption", "Write LLDAP_ADOPTION, or"),
+        ("lldap-url", "Write LLDAP_URL, or"),
+        ("LLDAP_WORKERS", "Write WORKERS, or"),
+        ("LLDAP_ADOPTON", "Write LLDAP_ADOPTION, or"),
+        ("COLOUR", "Leave it out"),
+    ],
+)
+def test_unknown_key_of_own_config_map_gets_exactly_one_finding(key, advice):
+    (found,) = running(installed({key: "Never"})).mismatches()
+    assert (found.subject, advice in found.found) == (key, True)
+
+
+def test_settings_and_variables_of_libraries_in_own_config_map_get_no_finding():
+    libraries = {"TZ": "UTC", "HTTPS_PROXY": "http://proxy", "no_proxy": "lldap", "LC_ALL": "C"}
+    assert reported(installed({"LLDAP_ADOPTION": "Never", **libraries})) == []
+
+
+def test_variable_outside_own_config_map_is_reported_only_if_it_resembles_a_setting():
+    (found,) = running(installed({}, ADOPTION="Never", OTEL_SERVICE_NAME="lldap")).mismatches()
+    assert found.subject == "ADOPTION"
+
+
 def with_variable(cluster, **variable):
     cluster.container["env"].append(variable)
     return cluster
