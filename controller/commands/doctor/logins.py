@@ -37,6 +37,11 @@ from lldap import Directory, User
 # account's original password, unless the account was adopted. If it is set later, it is assumed to
 # have replaced another password.
 _WITH_THE_ACCOUNT = datetime.timedelta(minutes=1)
+_HOW_TO_JOIN = (
+    "name the group in spec.groups, and the account's namespace in allowedNamespaces of the "
+    "group's object. Anyone who may write lldap objects in that namespace then gets the group's "
+    "rights in lldap. For an account that needs no group, write `groups: []`"
+)
 
 
 def check_logins(site: Inventory, findings: DoctorFindings) -> None:
@@ -46,9 +51,9 @@ def check_logins(site: Inventory, findings: DoctorFindings) -> None:
     enabled = {each.id: each for each in directory.users if not has_disabled_address(each)}
     admins = admins_of(directory)
     if not admins.intersection(enabled) - {settings.own_user}:
-        # If the operator logs in as lldap's default `admin`, the person who installed it knows that
-        # password and can use the same account. Having no other admin is then only worth a note.
-        report = findings.note if settings.own_user == "admin" else findings.attention
+        # A new lldap has only the admin that its configuration names, whose password the person who
+        # installed lldap knows. If the operator uses that account, this state is only worth a note.
+        report = findings.note if _is_first_admin(directory, settings) else findings.attention
         report("admins", NO_ADMIN_LEFT, how_to_make_admin(settings.virtual_group_namespace))
     accounts = [(user, site.owner(user)) for _, user in sorted(enabled.items())]
     _check_unapplied_lock_outs(site, findings)
@@ -56,6 +61,15 @@ def check_logins(site: Inventory, findings: DoctorFindings) -> None:
     _check_guarded_members(site, findings)
     _check_passwords(accounts, settings, findings)
     _check_lost_secrets(site, findings)
+
+
+def _is_first_admin(directory: Directory, settings: Settings) -> bool:
+    """Return whether the operator uses the account that lldap created at its first start.
+
+    That account is called `admin` by default. Under any other name, it is lldap's oldest account.
+    """
+    created = {e.id: datetime.datetime.fromisoformat(e.creation_date) for e in directory.users}
+    return settings.own_user in {"admin", min(created, key=created.__getitem__, default="")}
 
 
 def _check_unapplied_lock_outs(site: Inventory, findings: DoctorFindings) -> None:
@@ -124,23 +138,26 @@ def _check_applications(
 ) -> None:
     built_in = {name_of(each): each.members for each in directory.groups if gives_privileges(each)}
     members = {member for each in directory.groups for member in each.members}
-    found = []
+    refused = []
+    groupless = []
     for user, owner in accounts:
         if owner is None or policy_of(owner) not in ENFORCING or trouble_of(owner):
             continue
         lost = [n for n in named_groups(owner) if n in built_in and user.id not in built_in[n]]
         needs_group = policy_of(owner) == PasswordPolicy.GENERATE and owner.spec.get("groups") != []
-        if lost or (needs_group and user.id not in members):
-            found.append(f"{user.id} ({f'not in {lost[0]}' if lost else 'in no group'})")
-    if found:
-        findings.attention(
-            "applications",
-            "these accounts lack a group, so their LDAP searches may find no other users: "
-            + join_names(found),
-            "name the group in spec.groups, and the account's namespace in allowedNamespaces of "
-            "the group's object. Anyone who may write lldap objects in that namespace then gets "
-            "the group's rights in lldap. For an account that needs no group, write `groups: []`",
-        )
+        if lost:
+            refused.append(f"{user.id} (not in {lost[0]})")
+        elif needs_group and user.id not in members:
+            groupless.append(f"{user.id} (in no group)")
+    # An account that names no group is as its manifest says, and may need none.
+    for report, found in ((findings.attention, refused), (findings.note, groupless)):
+        if found:
+            report(
+                "applications",
+                "these accounts lack a group, so their LDAP searches may find no other users: "
+                + join_names(found),
+                _HOW_TO_JOIN,
+            )
 
 
 def _check_passwords(
@@ -176,7 +193,7 @@ def _check_passwords(
         )
     if names := [*map(lldap_name_of, replaced)]:
         disable = folder_command("disable", name_or_placeholder(names), instance=settings.instance)
-        findings.attention(
+        findings.note(
             "destroyed passwords",
             "these have only a new first password, as a person who was enabled again does: "
             f"{join_names(names)}",

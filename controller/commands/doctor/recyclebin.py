@@ -42,8 +42,8 @@ _ONE_PRUNE = datetime.timedelta(days=1)
 def check_recycle_bin(site: Inventory, findings: DoctorFindings) -> None:
     """Report the accounts and groups in the recycle bin, and what will happen to them.
 
-    An entry of this operator whose lock-out has not begun is labelled ACTION, because applying its
-    object again in time may still save its password or members.
+    A deletion in its delay is only a note, because the operator finishes it without help. A held
+    deletion needs attention, and so does one whose lock-out has not begun although it is due.
     """
     settings = site.settings
     found = sorted(recycled_entries(site.entries, settings), key=lambda each: each[1].delete_at)
@@ -71,7 +71,8 @@ def check_recycle_bin(site: Inventory, findings: DoctorFindings) -> None:
             # The operator has begun the lock-out, but the account may still be able to log in.
             # `check_lock_outs` reports that separately, with a remedy.
             message = "not locked out"
-        (findings.note if state.is_locked_out else findings.attention)(
+        is_overdue = not state.is_locked_out and state.lock_out_at <= site.now
+        (findings.attention if is_overdue else findings.note)(
             _SUBJECT,
             f"{describe_recycled(entry, state)} of {state.owner_attr.key}: {message}, to be "
             f"deleted at {format_time(state.delete_at)}{_describe_wait(site, entry, state, held)}",

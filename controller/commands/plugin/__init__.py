@@ -18,5 +18,5 @@ For example, `kubectl lldap doctor` without LLDAP_URL takes these steps:
 
 `plan` and `doctor` also use `mismatches.py`, which finds out whether the operator's Pods run with
 these settings. `rollout.py` reads the status of the Pods for that, and `ownsettings.py` checks the
-ConfigMap in which the user keeps their own settings.
+ConfigMap in which the user keeps their own settings. `variablenames.py` recognises misspelt names.
 """

@@ -21,6 +21,7 @@ from tests.controller.reconcilers.recyclebin.helpers import purge
 from tests.support import planning
 from tests.support.access import groups_of
 from tests.support.accounts import attributes
+from tests.support.bed import ADMIN_PASSWORD, Bed
 from tests.support.commandline import BedServers, settings_of
 from tests.support.directory import Directory
 from tests.support.docsetups import ONE_ADMIN, reconciler_settings
@@ -154,14 +155,47 @@ def test_doctor_reports_reverted_group_removal_until_spec_is_edited_or_week_pass
     assert doctor(bed) == ""
 
 
-@pytest.mark.parametrize("policy", ["Ignore", "GenerateOnce"])
-def test_doctor_reports_reenabled_account_until_new_password_is_set(bed, policy):
+@pytest.mark.parametrize(("policy", "label"), [("Ignore", "ACTION"), ("GenerateOnce", "note")])
+def test_doctor_reports_reenabled_account_until_new_password_is_set(bed, policy, label):
+    """With GenerateOnce the account has a first password, so only the person has to act."""
     for disabled in (True, False):
         planning.apply(bed, [person("ann", disabled=disabled, passwordPolicy=policy)])
-    assert doctor(bed).splitlines()[0].endswith(" ann")
-    assert "destroyed passwords" in doctor(bed)
+    assert re.search(f"^{label} +destroyed passwords: .* ann$", run_doctor(bed)[1], re.MULTILINE)
     bed.lldap.set_password("ann", "a new one of her own")
+    assert "destroyed passwords" not in run_doctor(bed)[1]
+
+
+@pytest.mark.parametrize(("kind", "name"), [(USER, "ann"), (GROUP, "unused")])
+def test_deletion_in_its_delay_fails_strict_doctor_only_once_it_is_overdue(bed, kind, name):
+    planning.apply(bed, [group("unused")])
+    bed.delete(kind, name)
+    bed.run(3)
+    code, said = run_doctor(bed, "--strict")
+    assert code == 0, said
+    assert re.search(rf"^note +recycle bin: \w+ {name} ", said, re.MULTILINE)
+    # The delay ends while the operator does not run.
+    bed.clock.advance(PAST_THE_DELAY)
+    assert re.search(rf"^ACTION +recycle bin: \w+ {name} ", doctor(bed), re.MULTILINE)
+    wait(bed)
     assert doctor(bed) == ""
+
+
+@pytest.mark.parametrize(("is_first_account", "label"), [(True, "note"), (False, "ACTION")])
+def test_lack_of_an_admin_is_a_note_only_if_operator_has_lldaps_first_account(
+    is_first_account, label
+):
+    bed = Bed()
+    bed.clock.advance(60)
+    with bed.lldap.database() as store:
+        store.create_user("kubernetes", "kubernetes@lldap.invalid", "")
+        store.add_member("kubernetes", 1)
+        if is_first_account:
+            store.delete_user("admin")
+        else:
+            store.remove_member("admin", 1)
+    bed.lldap.set_password("kubernetes", ADMIN_PASSWORD)
+    said = run_doctor(bed, LLDAP_ADMIN_USERNAME="kubernetes")[1]
+    assert re.search(f"^{label} +admins: lldap has no admin", said, re.MULTILINE), said
 
 
 def test_doctor_refers_to_the_status_for_a_destroyed_password_under_initial_only(bed):
@@ -173,14 +207,15 @@ def test_doctor_refers_to_the_status_for_a_destroyed_password_under_initial_only
     assert "put a new password into its Secret, and run `kubectl -n" in bed.message(USER, "ann")
 
 
-def test_doctor_reports_application_account_that_lost_its_only_group(bed):
+def test_doctor_notes_application_account_that_lost_its_only_group(bed):
     bed.user("app", passwordPolicy="Generate")
     bed.membership("app", "lldap_strict_readonly", name="reads")
     wait(bed)
-    assert doctor(bed) == ""
+    assert "applications" not in run_doctor(bed)[1]
     bed.delete("LldapMembership", "reads")
     wait(bed)
-    assert "app (in no group)" in doctor(bed)
+    code, said = run_doctor(bed, "--strict")
+    assert (code, "app (in no group)" in said) == (0, True)
 
 
 def test_doctor_reports_changed_virtual_group_namespace_as_first_finding(bed):

@@ -129,9 +129,7 @@ class Drill:
         self._first_password = reader.type('printf %s "$PASSWORD"')
         self._lldap = Lldap(self._place, self._first_password, OPERATOR)
         if not self._is_for_one_admin:
-            # As the Quick start says, --strict fails because lldap has no human admin yet. The
-            # drill creates none, so that no recovery can depend on one.
-            reader.replacements["doctor --strict"] = "doctor"
+            # The drill creates no human admin, so that no recovery can depend on one.
             follow_default_route(reader)
             return
         reader.go(START, stop=WITH_HELM)
