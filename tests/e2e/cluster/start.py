@@ -6,7 +6,6 @@ Each step begins with an empty cluster, and empties the cluster again when it su
 import re
 import secrets
 import tempfile
-import textwrap
 import time
 from contextlib import contextmanager
 from pathlib import Path
@@ -184,7 +183,7 @@ class FirstSteps:
         reader.type(INGRESS)
         Installation(self._place, "lldap", "lldap-mail").create_secret("password", "unused")
         with (reader.folder / "lldap-server/kustomization.yaml").open("a") as file:
-            file.write(textwrap.indent(MAIL.removeprefix("env:\n"), " " * 16))
+            file.write(MAIL)
         reader.type("kubectl apply --server-side -k lldap-server")
         self._server.wait_rolled_out()
         with self._place.forwarded("lldap", "service/lldap", 17170) as url:
