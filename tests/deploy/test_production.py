@@ -6,7 +6,7 @@ import pytest
 import yaml
 
 from tests.deploy.manifests import settings_of
-from tests.docs.readme import SAFEGUARDS, SETTINGS
+from tests.docs.readme import PRODUCTION_SETTINGS, SAFEGUARDS
 from tests.docs.sections import OPTIONS
 from tests.support.cluster import documents
 from tests.support.docpages import blocks
@@ -14,7 +14,7 @@ from tests.support.fastyaml import parse_manifests
 from tests.support.helm import render
 from tests.support.kustomize import DEPLOY, build, one, overlay
 
-PRINTED = SAFEGUARDS | {"LLDAP_ADOPTION": SETTINGS["LLDAP_ADOPTION"]}
+PRINTED = SAFEGUARDS | {"LLDAP_ADOPTION": PRODUCTION_SETTINGS["LLDAP_ADOPTION"]}
 KUSTOMIZE_SETTINGS, HELM_SETTINGS = (
     yaml.safe_load(block.text) for block in blocks(OPTIONS) if "RECYCLE_BIN" in block.text
 )

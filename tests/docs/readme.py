@@ -13,9 +13,11 @@ PASSWORD = next(yaml.safe_load_all(_FILES["dana.yaml"]))["stringData"]["password
 SETTINGS = yaml.safe_load(_FILES[SETTINGS_FILE])["data"]
 """The values in the README's ConfigMap lldap-operator-settings."""
 (STEP_4,) = (block.text for block in blocks(README) if "-f install.yaml" in block.text)
-(SAFEGUARDS,) = (yaml.safe_load(e.text)["data"] for e in blocks(PRODUCTION) if e.language == "yaml")
+(PRODUCTION_SETTINGS,) = (yaml.safe_load(e.text)["data"] for e in blocks(PRODUCTION) if e.file)
+"""The values in the same ConfigMap as "Before production" prints it."""
+SAFEGUARDS = {name: value for name, value in PRODUCTION_SETTINGS.items() if name not in SETTINGS}
 """The values that "Before production" adds to that ConfigMap."""
-(APPLY_SETTINGS,) = (block.text for block in blocks(PRODUCTION) if SETTINGS_FILE in block.text)
+(APPLY_SETTINGS,) = (block.text for block in blocks(PRODUCTION) if "rollout restart" in block.text)
 """The commands that apply the settings file and restart the operator."""
 
 
@@ -33,9 +35,8 @@ def edit_settings(folder, **values):
     file.write_text(yaml.safe_dump(document, sort_keys=False))
 
 
-def follow_production_page(reader, folder):
-    """Follow "Before production" in `folder`, after `follow_default_route`."""
-    edit_settings(folder, **SAFEGUARDS)
+def follow_production_page(reader):
+    """Follow "Before production", which replaces the settings file of `follow_default_route`."""
     reader.go(PRODUCTION)
     # The page links to this section for the first admin, grace.
     reader.go(_ADMINS, start="## Make an admin", stop="### A user in another namespace")

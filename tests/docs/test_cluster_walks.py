@@ -56,6 +56,7 @@ PAGES = [
 FIRST_PASSWORD = (
     "kubectl -n people get secret alice-password -o jsonpath={.data.password} | base64 -d"
 )
+DOCTOR = "kubectl -n lldap-operator exec deployment/lldap-operator -- lldap-operator doctor"
 SWITCH, GENERATED_PASSWORDS = "### Switch to Helm", "## Generated passwords"
 OBJECTS = "kubectl get lldap -A -o jsonpath={..metadata.uid}"
 WHAT_STAYS = "kubectl get -A -o name namespaces,secrets,statefulsets,services"
@@ -72,6 +73,12 @@ def install(reader, installer):
     page, part = INSTALLERS[installer]
     reader.go(START, stop=WITH_HELM)
     reader.go(page, **part)
+
+
+def install_sample_lldap(reader):
+    """Follow "Install an lldap", whose reader keeps PASSWORD and skips the command `read`."""
+    reader.shell.replacements |= {"PASSWORD=$(": "export PASSWORD=$(", "read -rs PASSWORD\n": ""}
+    reader.go(QUICK_START, stop=ADD_PEOPLE)
 
 
 def try_the_plugin(reader):
@@ -160,17 +167,27 @@ def test_each_installer_installs_the_defaults_on_which_the_index_example_works(r
 
 
 def test_safeguards_keep_accounts_after_restriction_upgrade_and_new_address(reader):
+    """The walk begins with the sample lldap, which has no admin besides the operator.
+
+    Each `doctor --strict` of these pages must exit with 0, although the application jellyfin is in
+    no group and the account wiki is in its deletion delay.
+    """
+    install_sample_lldap(reader)
     follow_default_route(reader)
     lldap = reader.nodes.lldap
     uuid = "kubectl -n people get lldapuser dana -o jsonpath={.status.uuid}"
+    assert "note    admins: lldap has no admin" in run(reader, DOCTOR)
     before = run(reader, uuid)
-    follow_production_page(reader, reader.shell.folder)
+    follow_production_page(reader)
     assert log_in(lldap.lldap, "grace", reader.shell.typed).rights() == "admin"
     run(reader, "kubectl delete namespace people --timeout=60s")
     assert lldap.login("dana", PASSWORD) == 200
     run(reader, "for name in people team-a team-b; do kubectl create namespace $name; done")
     reader.go(README, start=CREATE_USER, stop=ONE_ADMIN_ROUTE)
     assert run(reader, uuid) == before
+    reader.go(INSTALL, start=GENERATED_PASSWORDS)
+    reader.go(DOCS / "guides/passwords.md", stop="## Rotate a password")
+    run(reader, "kubectl -n people delete lldapuser wiki --timeout=60s")
 
     restrict_namespaces(reader, reader.shell.folder)
     upgrade_restricted_operator(reader)
@@ -179,6 +196,8 @@ def test_safeguards_keep_accounts_after_restriction_upgrade_and_new_address(read
         edit_settings(reader.shell.folder, LLDAP_URL=new_address)
         reader.go(MAINTENANCE, start="## A new address")
         assert f"can log in at {new_address}" in reader._output
+        for note in ("applications: .* jellyfin", "recycle bin: user wiki"):
+            assert re.search(f"^note +{note}", reader._output, re.MULTILINE), reader._output
         run(reader, "kubectl -n people delete lldapuser dana --timeout=60s")
     assert lldap.login("dana", PASSWORD) == 200
 
@@ -189,8 +208,7 @@ def test_quickstart_uninstall_and_reinstall_pages_work_in_sequence(reader):
     assert {DOCS / page for page in (*PAGES, *in_other_tests)} == ON_A_CLUSTER
     _, trouble, uninstall, _, *again = (DOCS / page for page in PAGES)
     run(reader, "kubectl create namespace auth")
-    reader.shell.replacements |= {"PASSWORD=$(": "export PASSWORD=$(", "read -rs PASSWORD\n": ""}
-    reader.go(QUICK_START, stop=ADD_PEOPLE)
+    install_sample_lldap(reader)
     install(reader, "raw manifest")
     reader.go(QUICK_START, start=ADD_PEOPLE)
     lldap, password = reader.nodes.lldap, run(reader, FIRST_PASSWORD)

@@ -11,7 +11,7 @@ from contextlib import ExitStack, contextmanager
 
 from controller.process.clock import SystemClock
 from sandbox.controlplane import free_ports
-from sandbox.lldap.server import Lldap
+from sandbox.lldap.server import ADMIN, Lldap
 from tests.support.cluster import namespace_controller
 from tests.support.docsetups import ONE_ADMIN
 from tests.support.docshell import POD_SETTINGS, Shell
@@ -33,7 +33,8 @@ class Nodes:
     """Runs the operator while its Deployment and Secret exist, and serves an lldap for it.
 
     The lldap admin password comes from the Secret `lldap/lldap`. If that Secret is missing, the
-    password comes from the operator's Secret.
+    password comes from the operator's Secret. The admin's name is `admin`, unless lldap's
+    Deployment sets LLDAP_LDAP_USER_DN. The operator logs in as that admin.
     """
 
     def __init__(self, cluster, folder, stack):
@@ -44,6 +45,7 @@ class Nodes:
         (self.port,) = free_ports(1)
         self._replica = None
         self._rollout = None
+        self._admin = ADMIN
         self.lldap = None
 
     @property
@@ -79,12 +81,13 @@ class Nodes:
         admin = self._secret(api, "lldap", "lldap").get("admin-password", own["password"])
         if self.lldap is None:
             self.lldap = LiveLldap(Lldap(SystemClock(), admin_password=admin.decode()))
+            self._rename_admin(api, admin.decode())
             self._stack.enter_context(self.lldap.door(port=self.port))
         account = self._cluster.account(HOME, HOME)
         config = self._cluster.write_kubeconfig(account)
         shutil.copy(config, self._folder / POD_CONFIG)
         (self._folder / PASSWORD_FILE).write_bytes(own["password"])
-        settings = _settings(api)
+        settings = _settings(api) | {"LLDAP_ADMIN_USERNAME": self._admin}
         (self._folder / POD_SETTINGS).write_text(" ".join(map("=".join, settings.items())))
         environ = {"KUBECONFIG": str(config), "LLDAP_URL": self.url, **settings}
         environ |= {"LOG_FORMAT": "json", "LOG_LEVEL": "info"}
@@ -99,6 +102,19 @@ class Nodes:
         wait_until(lambda: "working" in replica.text(), "the operator works", START_SECONDS)
         self._replica = replica
         self._show_pod(api)
+
+    def _rename_admin(self, api, password):
+        """Give the new lldap's only account the name that lldap's Deployment asks for."""
+        if not (server := api.call("GET", LLDAP)).ok:
+            return
+        (container,) = server.body["spec"]["template"]["spec"]["containers"]
+        variables = {each["name"]: each.get("value") for each in container["env"]}
+        self._admin = variables.get("LLDAP_LDAP_USER_DN", ADMIN)
+        with self.lldap.lldap.database() as store:
+            store.delete_user(ADMIN)
+            store.create_user(self._admin, "", "Administrator")
+            store.add_member(self._admin, 1)
+        self.lldap.lldap.set_password(self._admin, password)
 
     @staticmethod
     def _show_pod(api):

@@ -101,7 +101,7 @@ class ProtectionSteps:
         return f"no adoption, no Secret in {count} namespaces; step 4 fails without the settings"
 
     def production(self):
-        follow_production_page(self._reader, self._reader.folder)
+        follow_production_page(self._reader)
         return self._check_protections("production")
 
     def maintenance(self):

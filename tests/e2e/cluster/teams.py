@@ -29,7 +29,7 @@ from tests.support.docpages import DOCS, blocks
 
 TEAMS = ("production", "preview")
 STAFF = ("ann", "ben", "cleo")
-RESTART, DOCTOR, DELETIONS = (block.text for block in blocks(PRODUCTION) if block.language == "sh")
+RESTART, DOCTOR, DELETIONS, PURGE = (e.text for e in blocks(PRODUCTION) if e.language == "sh")
 PREFIXES = (DOCS / "examples/tenants/name-prefixes.yaml").read_text()
 READY = '{.status.conditions[?(@.type=="Ready")].reason}'
 
@@ -161,7 +161,7 @@ class TeamSteps:
     def production_page(self):
         """Add the safeguards and a new cluster id to the running operator, and the first admin."""
         before = self._lldap.content()
-        follow_production_page(self._reader, self._reader.folder)
+        follow_production_page(self._reader)
         after = self._lldap.content()
         assert after.pop("grace").groups == ["lldap_admin"]
         assert after == before
@@ -275,7 +275,7 @@ class TeamSteps:
         assert self._lldap.login("ben", password_of("ben")), "the deletion did not wait"
         self._reader.type(DELETIONS.replace("deletions", "deletions --confirm-all"))
         wait(lambda: not self._lldap.login("ben", password_of("ben")), "ben's lock-out", pause=2.0)
-        self._reader.type(DELETIONS.replace("deletions", "purge --user ben"))
+        self._reader.type(PURGE.replace("dana", "ben"))
         assert "ben" not in self._lldap.content()
         return "ben logs in until the deletion is confirmed; purge frees his username"
 
