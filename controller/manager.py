@@ -181,7 +181,7 @@ class Manager:
         operator.compare_all()
         for number in range(operator.queues.workers):
             self._runner.workers.run(
-                f"worker-{number}", operator.pool.step, on_stop=operator.queues.stop
+                f"worker-{number}", operator.pool.step, on_stop=operator.stop_workers
             )
         _LOG.info("working")
         if empty := ", ".join(operator.empty_namespaces()):

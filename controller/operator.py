@@ -22,6 +22,7 @@ from controller.dispatch.uninstall import UninstallGuard, UninstallPoller
 from controller.harness import (
     Harness,
     HarnessConfig,
+    NotLeader,
     Object,
     Resource,
     Service,
@@ -267,6 +268,11 @@ class Operator:
             on_refresh=after_refresh,
             clock=deps.clock,
         )
+
+    def stop_workers(self) -> None:
+        """Hand out no more keys, and interrupt the reconciles that wait for their turn in lldap."""
+        self.queues.stop()
+        self._deps.session.cancel_waits(NotLeader("the operator is shutting down"))
 
     def _add_jobs(self) -> None:
         enqueue = partial(self.queues.add, priority=PRIORITY_WAITED)

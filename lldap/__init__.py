@@ -3,7 +3,7 @@
 The package does not depend on Kubernetes and starts no threads. The caller passes in the clock, the
 transport, the credentials and the metrics. There are three main classes:
 
-- `Session` shares one login among all threads, and gives each call a deadline.
+- `Session` shares one login among all threads, and slows down when lldap does.
 - `Client` has methods for lldap's GraphQL queries and mutations. Start with `operations.py`.
 - `Mirror` is the in-memory copy of lldap. It holds the last full read, updated with later
   confirmed writes and reads of single entries.

@@ -12,10 +12,7 @@ class Clock(Protocol):
         """Return the current monotonic time in seconds."""
 
     def wait(self, condition: threading.Condition, timeout: float | None) -> None:
-        """Wait on `condition`, whose lock the caller holds, for at most `timeout` seconds.
-
-        Work queues need this method. The lldap package itself does not call it.
-        """
+        """Wait on `condition`, whose lock the caller holds, for at most `timeout` seconds."""
 
 
 class SystemClock:

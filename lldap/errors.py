@@ -43,6 +43,9 @@ class LldapError(Exception):
     If so, the message gives advice about the proxy. The exception's class keeps its usual meaning.
     """
 
+    timed_out = False
+    """Whether lldap did not answer within the request's timeout, and may still be working on it."""
+
     def __init__(self, message: str, *, server_text: str = "") -> None:
         super().__init__(message)
         self.server_text = server_text[:MAX_SERVER_TEXT]
@@ -70,6 +73,13 @@ class OutcomeUnknown(Unavailable):
 
     A retry on a new connection may succeed.
     """
+
+
+def time_out(seconds: float) -> OutcomeUnknown:
+    """Return the error for a request that was sent, but not answered within `seconds`."""
+    error = OutcomeUnknown(f"lldap timed out: no whole answer within {seconds:.3g} s")
+    error.timed_out = True
+    return error
 
 
 class BadAnswer(OutcomeUnknown):

@@ -14,22 +14,22 @@ from urllib.parse import quote
 import orjson
 
 from lldap.classify import LOGIN, LOGOUT, Asked, http_error, is_password_refused, logout_error
-from lldap.clock import Clock, Deadline
+from lldap.clock import Clock
 from lldap.documents import API_VERSION, Document
 from lldap.errors import (
     BadAnswer,
     LldapError,
     LoginRefused,
-    OutcomeUnknown,
     Refused,
     SecondFactorRequired,
     SessionsRemain,
-    Unavailable,
 )
 from lldap.graphql import Request
 from lldap.intermediary import describe_interception
 from lldap.names import user_key
+from lldap.pacing import Pacer
 from lldap.responses import data_of, json_object
+from lldap.sender import Call, Sender
 from lldap.transport import Answer, BeforeSend, Transport
 
 _LOG = logging.getLogger("lldap.session")
@@ -107,17 +107,6 @@ NOOP = NoMetrics()
 
 
 @dataclass(frozen=True, slots=True)
-class _Call:
-    """One HTTP request to lldap. It is a GET if `body` is None, and a POST otherwise."""
-
-    asked: Asked
-    path: str
-    body: bytes | None
-    max_bytes: int
-    write: bool
-
-
-@dataclass(frozen=True, slots=True)
 class _Verdict:
     """The last credentials that lldap has accepted or refused. None means they were unreadable."""
 
@@ -134,12 +123,11 @@ class Session:
     - Only one login runs at a time, and other threads wait for its result. Each login calls
       `credentials` again. A refused login is retried once if `retry_login()` returns true. After a
       failed login, the token of the previous login stays in use.
-    - A read is repeated once if lldap closes a keep-alive connection without responding, or
-      responds with HTTP 408. lldap does both after it has been busy for a few seconds.
-    - A call, including its logins, has a deadline of `call_seconds`, or of the GraphQL document's
-      `min_seconds` if that is longer. In `log_out_user`, the operator's login has its own deadline.
+    - Each request has its own timeout of `call_seconds`, or of the GraphQL document's `min_seconds`
+      if that is longer. `lldap.sender` says when a request waits, and when it is repeated.
     - `before_write(seconds)` is called right before a write is sent, with the time that the write
-      may still take. If it raises, the write is not sent. A write is repeated only after a 401.
+      may still take. If it raises, the write is not sent. A write is repeated only after HTTP 401
+      or 429.
     - The operator's own account is never logged out, because lldap would then invalidate the tokens
       of all the operator's replicas.
 
@@ -159,11 +147,10 @@ class Session:
         retry_login: Callable[[], bool] = lambda: False,
     ) -> None:
         self._retry_login = retry_login
-        self._transport = transport
+        self._pacer = Pacer(clock, call_seconds=call_seconds)
+        self._sender = Sender(transport, self._pacer, clock, call_seconds, before_write)
         self._credentials = credentials
         self._clock = clock
-        self._call_seconds = call_seconds
-        self._before_write = before_write
         self._metrics = metrics
         # This lock guards `_newest` and `_under_way`.
         self._lock = threading.Lock()
@@ -190,6 +177,20 @@ class Session:
         """The monotonic time of the newest login, or None before the first login."""
         with self._lock:
             return self._newest.time if self._newest else None
+
+    @property
+    def login_seconds(self) -> float:
+        """How long lldap took to answer the last login, without the wait for a turn."""
+        return self._sender.login_seconds
+
+    @property
+    def was_overloaded(self) -> bool:
+        """Whether a time-out or a rate limit has paused the session, and nothing was sent since."""
+        return self._pacer.pause_cause is not None
+
+    def cancel_waits(self, error: Exception) -> None:
+        """Make calls raise `error` instead of waiting for a turn or for a rate limit."""
+        self._pacer.cancel(error)
 
     def refusal(self) -> LldapError | None:
         """Return the error of the last login attempt if it was refused, or else None.
@@ -230,12 +231,11 @@ class Session:
 
         If another thread is already logging in, wait for that login and return it.
         """
-        deadline = Deadline(self._clock, self._call_seconds)
-        return self._login_after(self.generation, deadline)
+        return self._login_after(self.generation)
 
     def login(self) -> Login:
         """Return the newest login. Log in first if there is none yet."""
-        return self._login_after(0, Deadline(self._clock, self._call_seconds))
+        return self._login_after(0)
 
     def graphql(
         self,
@@ -259,10 +259,11 @@ class Session:
         if not isinstance(document, Document) or variables is None or asked is None:
             raise TypeError("graphql() takes document, variables and asked, or request and write")
         body = document.body(variables)
-        call = _Call(asked, _GRAPHQL, body, document.max_bytes, document.is_write)
-        deadline = Deadline(self._clock, max(self._call_seconds, document.min_seconds))
+        call = Call(
+            asked, _GRAPHQL, body, document.max_bytes, document.is_write, document.min_seconds
+        )
         with self._observed(self._observe_call, asked.operation):
-            return data_of(asked, self._authenticated(call, deadline), document.read)
+            return data_of(asked, self._authenticated(call), document.read)
 
     def post(
         self, path: str, body: Mapping[str, Any], *, authenticated: bool, write: bool
@@ -272,13 +273,9 @@ class Session:
         An empty response gives `{}`. lldap's HTTP 409 raises Conflict with its error code.
         """
         asked = Asked(path, user=body.get("username"))
-        call = _Call(asked, path, orjson.dumps(body), MAX_AUTH_BYTES, write)
-        deadline = Deadline(self._clock, self._call_seconds)
+        call = Call(asked, path, orjson.dumps(body), MAX_AUTH_BYTES, write)
         with self._observed(self._observe_call, path):
-            if authenticated:
-                answer = self._authenticated(call, deadline)
-            else:
-                answer = self._send(call, _JSON, deadline)
+            answer = self._authenticated(call) if authenticated else self._sender.send(call, _JSON)
             return _object(asked, answer)
 
     def accepts(self, user: Credentials) -> bool:
@@ -288,9 +285,9 @@ class Session:
         is no logout, because a logout would also end the user's own sessions.
         """
         asked = Asked(LOGIN, user=user.username)
-        call = _Call(asked, LOGIN, _login_body(user), MAX_AUTH_BYTES, write=True)
+        call = Call(asked, LOGIN, _login_body(user), MAX_AUTH_BYTES, write=True)
         with self._observed(self._observe_call, LOGIN):
-            answer = self._send(call, _JSON, Deadline(self._clock, self._call_seconds))
+            answer = self._sender.send(call, _JSON)
             if is_password_refused(answer):
                 return False
             tokens = _object(asked, answer)
@@ -314,17 +311,17 @@ class Session:
         if user_key(user.username) == user_key(own):
             raise Refused(f"{own} is the operator's own account: its sessions are not ended")
         asked = Asked(LOGOUT, user=user.username)
-        deadline = Deadline(self._clock, self._call_seconds)
 
         def send(path: str, body: bytes | None, headers: Mapping[str, str]) -> Answer:
-            call = _Call(asked, path, body, MAX_AUTH_BYTES, write=path != _GRAPHQL)
-            return self._send(call, headers, deadline)
+            call = Call(asked, path, body, MAX_AUTH_BYTES, write=path != _GRAPHQL)
+            return self._sender.send(call, headers)
 
         def expect(status: int, answer: Answer) -> None:
             if answer.status != status:
                 raise logout_error(asked, answer)
 
-        with self._observed(self._observe_call, LOGOUT):
+        # One turn covers all three requests, so that the logout does not wait for another login.
+        with self._pacer.alone(), self._observed(self._observe_call, LOGOUT):
             answer = send(LOGIN, _login_body(user), _JSON)
             if is_password_refused(answer):
                 return False
@@ -344,20 +341,20 @@ class Session:
             expect(401, answer)
             return True
 
-    def _authenticated(self, call: _Call, deadline: Deadline) -> Answer:
-        login = self._login_after(0, deadline)
-        answer = self._send(call, login.headers, deadline)
+    def _authenticated(self, call: Call) -> Answer:
+        login = self.login()
+        answer = self._sender.send(call, login.headers)
         if answer.status != 401 or self._is_refused(call, login):
             return answer
         if call.path == _GRAPHQL:
             self._ended_generation = max(self._ended_generation, login.generation)
-        renewed = self._login_after(login.generation, deadline)
-        answer = self._send(call, renewed.headers, deadline)
+        renewed = self._login_after(login.generation)
+        answer = self._sender.send(call, renewed.headers)
         if answer.status == 401:
             self._refused_generation = renewed.generation
         return answer
 
-    def _is_refused(self, call: _Call, login: Login) -> bool:
+    def _is_refused(self, call: Call, login: Login) -> bool:
         """Return whether logging in again cannot fix the HTTP 401 that `call` received.
 
         That applies to an /auth endpoint if an earlier request was repeated with `login` and got a
@@ -366,31 +363,7 @@ class Session:
         """
         return call.path != _GRAPHQL and login.generation == self._refused_generation
 
-    def _send(self, call: _Call, headers: Mapping[str, str], deadline: Deadline) -> Answer:
-        try:
-            answer = self._send_once(call, headers, deadline)
-            if call.write or answer.status != 408:
-                return answer
-        except OutcomeUnknown as error:
-            if call.write or not error.stale_connection:
-                raise
-        return self._send_once(call, headers, deadline)
-
-    def _send_once(self, call: _Call, headers: Mapping[str, str], deadline: Deadline) -> Answer:
-        seconds = deadline.left()
-        if seconds <= 0:
-            raise Unavailable(f"{call.asked.operation}: no time was left to send it")
-        return self._transport.send(
-            "GET" if call.body is None else "POST",
-            call.path,
-            headers=headers,
-            body=call.body,
-            timeout=seconds,
-            max_bytes=call.max_bytes,
-            before_send=self._before_write if call.write else None,
-        )
-
-    def _login_after(self, generation: int, deadline: Deadline) -> Login:
+    def _login_after(self, generation: int) -> Login:
         """Return a login that is newer than `generation`, and log in if there is none.
 
         If another thread is already logging in, wait for it and share its result or its exception.
@@ -403,19 +376,13 @@ class Session:
             is_ours = self._under_way is None
             if under_way is None:
                 under_way = self._under_way = Future()
-        # The login keeps the normal timeout, even for a bulk read with a longer deadline.
-        if deadline.left() > self._call_seconds:
-            deadline = Deadline(self._clock, self._call_seconds)
         if is_ours:
-            self._log_in(under_way, deadline)
-        try:
-            return under_way.result(max(deadline.left(), 0.0))
-        except TimeoutError:
-            raise Unavailable("the login did not come to an end") from None
+            self._log_in(under_way)
+        return under_way.result()
 
-    def _log_in(self, under_way: Future[Login], deadline: Deadline) -> None:
+    def _log_in(self, under_way: Future[Login]) -> None:
         try:
-            login = self._new_login(deadline)
+            login = self._new_login()
         except BaseException as error:  # noqa: BLE001 - the future re-raises it in each waiter
             with self._lock:
                 self._under_way = None
@@ -426,27 +393,27 @@ class Session:
                 self._under_way = None
             under_way.set_result(login)
 
-    def _new_login(self, deadline: Deadline) -> Login:
+    def _new_login(self) -> Login:
         try:
-            return self._request_login(deadline)
+            return self._request_login()
         except (LoginRefused, BadAnswer) as error:
             # A proxy may have replaced lldap's "wrong password" response with its own error page.
             may_be_refusal = isinstance(error, LoginRefused) or error.intercepted
             if not (may_be_refusal and self._retry_login()):
                 raise
-        return self._request_login(deadline)
+        return self._request_login()
 
-    def _request_login(self, deadline: Deadline) -> Login:
+    def _request_login(self) -> Login:
         with self._observed(self._observe_login, LOGIN):
             try:
                 credentials = self._credentials()
             except Exception:
                 self._verdict = _Verdict(None, is_accepted=False)
                 raise
-            call = _Call(Asked(LOGIN), LOGIN, _login_body(credentials), MAX_AUTH_BYTES, write=False)
+            call = Call(Asked(LOGIN), LOGIN, _login_body(credentials), MAX_AUTH_BYTES, write=False)
             self._refused = None
             try:
-                token = _own_token(_object(call.asked, self._send(call, _JSON, deadline)))
+                token = _own_token(_object(call.asked, self._sender.send(call, _JSON)))
             except LoginRefused as error:
                 error.username = credentials.username
                 self._note_refusal(credentials, error)

@@ -10,11 +10,12 @@ from typing import Protocol
 from urllib.parse import urlsplit
 
 from requests import PreparedRequest, Request, Response
-from urllib3.exceptions import HTTPError
+from urllib3 import Retry
+from urllib3.exceptions import HTTPError, InvalidHeader
 
 from lldap.clock import Clock, Deadline
 from lldap.connection import CALL, Adapter, Call, Reach, directly
-from lldap.errors import AnswerTooLarge, ConnectionFailed, OutcomeUnknown, Unavailable
+from lldap.errors import AnswerTooLarge, ConnectionFailed, OutcomeUnknown, Unavailable, time_out
 
 BeforeSend = Callable[[float], None]
 """A callback that runs right before a request is sent, with the seconds left until its deadline."""
@@ -46,6 +47,8 @@ class Answer:
     status: int
     content_type: str
     body: bytes = field(repr=False)
+    retry_after: float = 0.0
+    """The seconds that the Retry-After header asks for, or 0 without a valid header."""
 
 
 class Transport(Protocol):
@@ -158,14 +161,16 @@ class HttpTransport:
 
     def _failure(self, call: Call, cause: BaseException, timeout: float) -> Unavailable:
         if not call.sent:
-            return ConnectionFailed(f"no connection to {self._adapter.address}: {_describe(cause)}")
+            is_late = isinstance(cause, TimeoutError)
+            why = f"timed out after {timeout:.3g} s" if is_late else _describe(cause)
+            return ConnectionFailed(f"no connection to {self._adapter.address}: {why}")
         address = self._adapter.address
         if not (call.reused or call.answered) and address.endswith(_LDAP_PORTS):
             failure = OutcomeUnknown(f"no HTTP answer from {address}, which is a port for LDAP")
             failure.is_ldap_port = True
             return failure
         if isinstance(cause, TimeoutError):
-            return OutcomeUnknown(f"no whole answer within {timeout:.3g} s")
+            return time_out(timeout)
         failure = OutcomeUnknown(_BROKEN)
         ended = isinstance(cause, ConnectionError | ssl.SSLEOFError)
         failure.stale_connection = ended and call.reused and not call.answered
@@ -200,8 +205,17 @@ def _read_response(response: Response, max_bytes: int) -> Answer:
         if not body.tell() and _broke_off(response):
             raise OutcomeUnknown(_BROKEN)
         content_type = response.raw.headers.get("Content-Type", "")
-        return Answer(response.status_code, content_type, body.getvalue())
+        retry_after = parse_retry_after(response.raw.headers.get("Retry-After"))
+        return Answer(response.status_code, content_type, body.getvalue(), retry_after)
     raise AnswerTooLarge(f"lldap's response exceeds the limit of {max_bytes} bytes")
+
+
+def parse_retry_after(header: str | None) -> float:
+    """Return the seconds in a Retry-After header, which may be a date, or 0 if it is not valid."""
+    try:
+        return float(Retry().parse_retry_after(header)) if header else 0.0
+    except (InvalidHeader, ValueError, OverflowError):
+        return 0.0
 
 
 def _broke_off(response: Response) -> bool:
@@ -235,6 +249,4 @@ def _describe(error: BaseException) -> str:
         return f"its certificate {wrong} ({error.verify_message})"
     if isinstance(error, ssl.SSLError):
         return f"TLS failed: {error.reason or error.strerror}"
-    if isinstance(error, TimeoutError):
-        return "it took too long"
     return getattr(error, "strerror", None) or type(error).__name__

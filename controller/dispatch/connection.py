@@ -58,7 +58,7 @@ class Connection:
         self._reading = threading.Lock()
         # The uuid of the group lldap_admin at the last refresh identifies the lldap installation.
         self._server: str | None = None
-        self._durations: deque[float] = deque(maxlen=2)
+        self._durations: deque[float] = deque([0.0], maxlen=2)
         self.read_at = clock.monotonic()
         """The monotonic time at which the last successful bulk read of lldap ended.
 
@@ -69,10 +69,10 @@ class Connection:
         self.photo_bytes = 0
         """The number of bytes that a poll of lldap can save by not downloading users' photos."""
         self.read_seconds = 0.0
-        """The duration of the faster of the last two successful bulk reads, or 0 before the first.
+        """The duration of the faster of the last two successful bulk reads, or 0 before the second.
 
-        Slow reads lengthen the poll interval. Taking the faster read keeps one slow read after a
-        fast one from doing so.
+        Slow reads lengthen the poll interval, but one slow read alone does not. That includes the
+        first read, which has to find all accounts and so can cost far more than a poll.
         """
 
     def check(self) -> None:
@@ -85,6 +85,9 @@ class Connection:
         if self._clock.monotonic() < self.read_at + CHECK_SECONDS:
             # A recent bulk read has already verified the privileges and identified the server.
             return
+        self._verify_server()
+
+    def _verify_server(self) -> None:
         if self._require_admin() != self._server:
             self.refresh()
 
@@ -101,7 +104,13 @@ class Connection:
         If lldap refuses the new login, the probe goes on with the old token, provided that the
         token is an admin's. Otherwise a wrong password and a restart of lldap would together stop
         all lock-outs.
+
+        If lldap was only slow, the probe does no more than `check`. A login and a read of all of
+        lldap are the most expensive requests, and could overload lldap again.
         """
+        if self._session.was_overloaded and self._has_admin_token:
+            self._verify_server()
+            return
         # After a refusal, the old token may have expired. A request with it would then cause a
         # login that bypasses the back-off.
         if not self._is_admin and self._session.refusal() is None:

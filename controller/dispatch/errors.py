@@ -33,6 +33,9 @@ from lldap.session import is_intercepted_login
 
 Text = Callable[[BaseException], str]
 
+MORE_CPU = "raise lldap's CPU limit, which is the usual cause"
+"""The advice for an lldap that is slow."""
+
 _WAY_BACK_IN = "If you cannot log in either, see docs/run/locked-out.md"
 
 
@@ -55,6 +58,8 @@ class Row:
 
 
 def _unusable(error: BaseException) -> str:
+    if isinstance(error, LldapError) and error.timed_out:
+        return f"{error}. The operator pauses, and then tries again. If this lasts, {MORE_CPU}"
     if isinstance(error, OutcomeUnknown) and error.is_ldap_port:
         return f"{error}: write the port of lldap's web UI, usually 17170, into LLDAP_URL"
     return (

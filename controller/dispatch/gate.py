@@ -39,8 +39,7 @@ class Gate:
 
     The gate is open while lldap is usable. It starts closed, and a successful probe opens it.
 
-    - `probe` runs while the gate is closed. It logs in, verifies the operator's privileges, and
-      reads all of lldap. It raises if lldap is not usable.
+    - `probe` runs while the gate is closed. It raises if lldap is not usable.
     - `check` runs every few seconds while the gate is open. It verifies the privileges, and detects
       a replaced lldap. If it raises, the gate closes.
     - `explain` converts an error of `probe`, `check` or a `while_open` job into a reason and a
@@ -87,7 +86,7 @@ class Gate:
         Most connection errors are isolated, so an immediate probe usually opens the gate again.
 
         `wake` is not called if the gate opened less than CHECK_SECONDS ago. Otherwise each error of
-        an unstable connection would cause a probe, and each probe reads all of lldap.
+        an unstable connection would cause a probe, and most probes read all of lldap.
         """
         self._wake = wake
 

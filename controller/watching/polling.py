@@ -79,6 +79,7 @@ class LldapPoller:
         self._resync_seconds = resync_seconds
         self._clock = clock
         self._resync_at = clock.monotonic() + (resync_seconds or math.inf)
+        self._failed_at = -math.inf
 
     @property
     def interval(self) -> float:
@@ -94,15 +95,19 @@ class LldapPoller:
         """Poll or resync if either is due, and return the seconds until the next read of lldap.
 
         Any error propagates to the gate, which then closes and stops all work on lldap. A failed
-        resync is not repeated here, because every object is enqueued when the gate opens again.
+        read is not repeated before the next one is due, because it may have overloaded lldap.
         """
         now = self._clock.monotonic()
-        if now >= self._resync_at:
-            self._resync_at = now + self._resync_seconds
-            self._connection.refresh()
-            self._compare_all()
-        elif now >= self._poll_at():
-            self._connection.poll(photos=now >= self._photos_at())
+        try:
+            if now >= self._resync_at:
+                self._resync_at = now + self._resync_seconds
+                self._connection.refresh()
+                self._compare_all()
+            elif now >= self._poll_at():
+                self._connection.poll(photos=now >= self._photos_at())
+        except Exception:
+            self._failed_at = self._clock.monotonic()
+            raise
         return max(0.0, min(self._resync_at, self._poll_at()) - self._clock.monotonic())
 
     def _photos_at(self) -> float:
@@ -112,4 +117,4 @@ class LldapPoller:
         return self._connection.photos_read_at + seconds
 
     def _poll_at(self) -> float:
-        return self._connection.read_at + (self.interval or math.inf)
+        return max(self._connection.read_at, self._failed_at) + (self.interval or math.inf)

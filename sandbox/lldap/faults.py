@@ -1,9 +1,12 @@
 """Network and proxy faults that a test can inject between the simulated lldap and its clients."""
 
 import itertools
+import math
+import threading
 from collections.abc import Callable
 from typing import Protocol
 
+from lldap.classify import LOGIN
 from sandbox.lldap.exchange import Call, Response
 
 Forward = Callable[[Call], Response]
@@ -79,6 +82,52 @@ def delay(clock: MovableClock, seconds: float) -> Hook:
 
     def hook(call: Call, forward: Forward) -> Response:
         clock.advance(seconds)
+        return forward(call)
+
+    return hook
+
+
+class SlowLogins:
+    """A hook that makes each login take `seconds`, during which lldap serves no other request.
+
+    A real lldap hashes passwords in the one thread that serves all its clients. `sleep` lets the
+    time pass. `most_waiting` is the largest number of requests that a login has held up.
+    """
+
+    def __init__(self, seconds: float, sleep: Callable[[float], None]) -> None:
+        self._seconds = seconds
+        self._sleep = sleep
+        self._serving = threading.Lock()
+        self._arrived: list[Call] = []
+        self.most_waiting = 0
+
+    def __call__(self, call: Call, forward: Forward) -> Response:
+        """Serve the request once all earlier requests have been served."""
+        self._arrived.append(call)
+        with self._serving:
+            try:
+                if call.path.endswith(LOGIN):
+                    self._sleep(self._seconds)
+                    self.most_waiting = max(self.most_waiting, len(self._arrived) - 1)
+                return forward(call)
+            finally:
+                self._arrived.remove(call)
+
+
+def rate_limit(monotonic: Callable[[], float], *, per_minute: float, burst: int) -> Hook:
+    """Return a hook that answers with HTTP 429 and Retry-After, as a proxy's token bucket does."""
+    lock = threading.Lock()
+    interval = 60 / per_minute
+    full_at = -math.inf
+
+    def hook(call: Call, forward: Forward) -> Response:
+        nonlocal full_at
+        with lock:
+            now = monotonic()
+            wait = full_at - (burst - 1) * interval - now
+            if wait > 0:
+                return Response(429, [("retry-after", str(math.ceil(wait)))], b"Too Many Requests")
+            full_at = max(full_at, now) + interval
         return forward(call)
 
     return hook

@@ -2,8 +2,8 @@
 
 from collections.abc import Mapping
 
-from lldap.errors import AnswerTooLarge, ConnectionFailed, OutcomeUnknown
-from lldap.transport import Answer, BeforeSend
+from lldap.errors import AnswerTooLarge, ConnectionFailed, OutcomeUnknown, time_out
+from lldap.transport import Answer, BeforeSend, parse_retry_after
 from sandbox.lldap.exchange import Call
 from sandbox.lldap.faults import ConnectionLostError
 from sandbox.lldap.server import Lldap
@@ -46,9 +46,9 @@ class InProcessTransport:
             failure = OutcomeUnknown if lost.sent else ConnectionFailed
             raise failure(f"{method} {path}: the connection was lost") from lost
         if monotonic() - begun > timeout:
-            raise OutcomeUnknown(f"{method} {path}: no answer within {timeout} s")
+            raise time_out(timeout)
         if len(response.body) > max_bytes:
             raise AnswerTooLarge(f"{method} {path}: more than {max_bytes} bytes")
-        return Answer(
-            response.status, dict(response.headers).get("content-type", ""), response.body
-        )
+        received = dict(response.headers)
+        retry_after = parse_retry_after(received.get("retry-after"))
+        return Answer(response.status, received.get("content-type", ""), response.body, retry_after)

@@ -7,6 +7,7 @@ from controller.dispatch.errors import explain
 from informers import ApiFailure, RawResponse, RestClient, StatusKind
 from lldap import Answer, Forbidden, LoginRefused
 from lldap.classify import LOGIN, Asked, http_error
+from lldap.pacing import LONGEST_PAUSE
 from sandbox.lldap.exchange import Response
 from sandbox.lldap.faults import answer, on
 from tests.informers.faketransport import FakeTransport
@@ -52,6 +53,7 @@ def test_login_and_graphql_errors_blame_proxy_when_response_is_not_from_lldap(be
     for status, body in [*RESPONSES, (404, b"404 page not found\n")]:
         bed.lldap.hooks[:] = [answer(Response(status, [], body))]
         for call in (session.renew, client.read_directory):
+            bed.clock.advance(LONGEST_PAUSE)
             with pytest.raises(Exception, match=BEFORE_LLDAP) as raised:
                 call()
             message = explain(raised.value).message

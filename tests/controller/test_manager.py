@@ -18,7 +18,8 @@ from controller.process.election import NoElection
 from controller.process.httpserver import HTTPServer, probe
 from controller.telemetry.events import EventRecorder
 from informers import RestClient
-from sandbox.lldap.faults import on
+from sandbox.lldap.exchange import Response
+from sandbox.lldap.faults import answer, on
 from tests.support.bed import CALL_SECONDS, Bed
 from tests.support.kubebed import raw_answer, status_answer
 from tests.support.realbed import ShiftedClock
@@ -197,6 +198,20 @@ def test_circuit_breaker_resumes_work_promptly_after_one_broken_lldap_connection
         bed.clock.advance(10.0)
         gate.close(fail(Reason.LLDAP_UNAVAILABLE, "the connection broke"))
         until("it goes on", lambda: gate.is_open, seconds=2.0)
+
+
+def test_shutdown_ends_the_wait_for_lldaps_rate_limit_and_releases_the_lease():
+    bed = ManagerBed()
+    with bed.running():
+        until("it works", lambda: names() >= WORKERS)
+        refusal = Response(429, [("retry-after", "60")], b"Too Many Requests")
+        bed.lldap.hooks.append(on("createUser", answer(refusal)))
+        bed.user("alice")
+        until("it is refused", lambda: any(each.status == 429 for each in bed.lldap.log))
+        assert ask(bed, "/healthz")[0] == 200
+    assert (bed.code, names() & WORKERS) == (0, set())
+    assert bed.election.released_at is not None
+    assert bed.operator.gate.is_open
 
 
 def test_manager_raises_config_error_when_reading_cluster_id_is_forbidden():

@@ -1,8 +1,7 @@
 """Tests the logins, retries, deadlines and thread safety of `Session`."""
 
 import threading
-from collections import Counter
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import Future
 from dataclasses import replace
 
 import pytest
@@ -15,7 +14,6 @@ from lldap import (
     LldapError,
     LoginRefused,
     OutcomeUnknown,
-    Unavailable,
 )
 from tests.lldap.crowd import together
 from tests.lldap.session_bed import (
@@ -146,35 +144,21 @@ def test_expired_token_is_still_renewed_after_earlier_forbidden_call():
 # Threads
 
 
-class CountingClock(FakeClock):
-    """A clock that sets `all_wait` once `size` threads have each read the time twice.
+def test_concurrent_logins_send_one_request_and_all_get_login_refused(monkeypatch):
+    joined = threading.Semaphore(0)
 
-    A thread reads the time twice before it waits for a login, so `all_wait` means that all threads
-    have joined the login.
-    """
-
-    def __init__(self, size):
-        super().__init__()
-        self.all_wait = threading.Event()
-        self._size = size
-        self._asked = Counter()
-
-    def monotonic(self):
-        self._asked[threading.get_ident()] += 1
-        if sum(count > 1 for count in list(self._asked.values())) == self._size:
-            self.all_wait.set()
-        return super().monotonic()
-
-
-def test_concurrent_logins_send_one_request_and_all_get_login_refused():
-    clock = CountingClock(20)
+    class CountedFuture(Future):
+        def result(self, timeout=None):
+            joined.release()
+            return super().result(timeout)
 
     def refuse(_):
-        assert clock.all_wait.wait(20.0)
+        assert all(joined.acquire(timeout=20.0) for _ in range(19))
         return text_answer("`Authentication error`", 401)
 
+    monkeypatch.setattr("lldap.session.Future", CountedFuture)
     transport = ScriptedTransport(OK, logins=(refuse,))
-    results = together(20, session_of(transport, clock).login)
+    results = together(20, session_of(transport).login)
     assert [type(result) for result in results] == [LoginRefused] * 20
     assert len(transport.logins) == 1
 
@@ -186,24 +170,6 @@ def test_concurrent_calls_that_get_401_renew_token_only_once():
     results = together(20, lambda: session.graphql(*READ))
     assert results == [{"users": []}] * 20
     assert len(transport.logins) == 2
-
-
-def test_waiting_for_login_of_another_thread_times_out_at_deadline():
-    entered, leave = threading.Event(), threading.Event()
-
-    def stuck(_):
-        entered.set()
-        assert leave.wait(20.0)
-        return json_answer({"token": "token"})
-
-    session = session_of(ScriptedTransport(OK, logins=(stuck,)), call_seconds=0.05)
-    with ThreadPoolExecutor() as pool:
-        first = pool.submit(session.login)
-        assert entered.wait(10.0)
-        with pytest.raises(Unavailable, match="did not come to an end"):
-            session.login()
-        leave.set()
-        assert first.result(10.0) == session.login()
 
 
 def test_next_login_succeeds_after_keyboard_interrupt_during_login():
@@ -248,26 +214,14 @@ def test_before_write_hook_is_called_for_writes_but_not_reads():
 # Deadlines
 
 
-def test_logins_and_retry_share_deadline_of_original_call():
+def test_logins_and_retry_each_get_the_whole_timeout():
     clock = FakeClock()
     token = json_answer({"token": "token"})
     transport = ScriptedTransport(
         advancing(clock, 2.0, EXPIRED), OK, logins=(advancing(clock, 1.0, token),)
     )
     session_of(transport, clock).graphql(*READ)
-    assert [sent.timeout for sent in transport.sent] == [8.0, 7.0, 5.0, 4.0]
-
-
-def test_call_is_not_sent_when_login_uses_up_deadline():
-    clock = FakeClock()
-    token = json_answer({"token": "token"})
-    transport = ScriptedTransport(OK, logins=(advancing(clock, 8.0, token),))
-    session = session_of(transport, clock)
-    with pytest.raises(Unavailable, match="no time was left"):
-        session.graphql(*READ)
-    assert transport.calls == []
-    assert session.graphql(*READ) == {"users": []}
-    assert len(transport.logins) == 1
+    assert [sent.timeout for sent in transport.sent] == [8.0] * 4
 
 
 # Metrics, secrecy and slow servers

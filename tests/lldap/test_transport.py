@@ -376,7 +376,8 @@ def test_timeout_covers_whole_call_when_response_arrives_slowly(connect, slow):
     error = failure(transport, timeout=0.4)
     assert 0.35 < time.monotonic() - began < 1.5
     assert type(error) is OutcomeUnknown
-    assert str(error) == "no whole answer within 0.4 s"
+    assert str(error) == "lldap timed out: no whole answer within 0.4 s"
+    assert error.timed_out
     assert send(transport).status == 200
     assert len(server.connections) == 2
 

@@ -33,7 +33,7 @@ from sandbox.apiserver.transport import InProcessTransport as ApiTransport
 from sandbox.lldap.opaque import cheap_stretching
 from sandbox.lldap.server import Lldap
 from sandbox.lldap.transport import InProcessTransport as LldapTransport
-from tests.support.clock import FakeClock
+from tests.support.clock import FakeClock, SleepingClock
 from tests.support.fastyaml import parse_manifests
 from tests.support.kubectl import Kubectl
 from tests.support.lldap_session import ADMIN_PASSWORD, simple_login
@@ -160,7 +160,8 @@ class Bed(Kubectl):
         self.events = RecordedEvents(self.clock)
         self.metrics = Metrics(kinds=[kind.kind for kind in KINDS])
         own = OwnCredentials(lambda: Credentials("admin", ADMIN_PASSWORD))
-        session = Session(self.lldap_transport, own, clock=self.clock, call_seconds=CALL_SECONDS)
+        clock = SleepingClock(self.clock)
+        session = Session(self.lldap_transport, own, clock=clock, call_seconds=CALL_SECONDS)
         clients = [ClientV07(random=os.urandom, stretch=self.stretch), ClientV40()]
         settings = Settings(
             **{

@@ -60,3 +60,22 @@ class FakeClock:
         for condition in due.values():
             with condition:
                 condition.notify_all()
+
+
+class SleepingClock:
+    """A view of a fake clock in which a timed wait of the creating thread ends at once.
+
+    The wait advances the clock instead. Code that sleeps, such as a request behind a rate limit,
+    can then run in the test's own thread.
+    """
+
+    def __init__(self, clock):
+        self._clock = clock
+        self.monotonic = clock.monotonic
+        self._thread = threading.get_ident()
+
+    def wait(self, condition, timeout):
+        if timeout is None or threading.get_ident() != self._thread:
+            self._clock.wait(condition, timeout)
+        else:
+            self._clock.advance(timeout)

@@ -1,6 +1,7 @@
 """Checks the operator's login to lldap, and lldap's password protocol, schema and groups."""
 
 from collections.abc import Mapping
+from contextlib import suppress
 
 from controller.access.grants import GRANTS_SHAPE
 from controller.api import webui
@@ -11,7 +12,7 @@ from controller.commands.cluster.connections import (
 )
 from controller.commands.doctor.findings import DoctorFindings
 from controller.configuration.config import Config, CredentialsError
-from controller.dispatch.errors import explain_probe, is_intercepted
+from controller.dispatch.errors import MORE_CPU, explain_probe, is_intercepted
 from controller.dispatch.refusals import MAY_NOT
 from controller.login.record import PASSWORD_SHAPE
 from controller.ownership.formerowner import FORMER_OWNER_SHAPE
@@ -40,6 +41,9 @@ OUTAGE = f"LldapUnavailable|Forbidden: (?!.*{MAY_NOT})"
 
 It excludes a Forbidden that comes from the API server.
 """
+
+SLOW_LOGIN_SECONDS = 1.0
+"""With a whole core, lldap answers a login in about a quarter of this time."""
 
 _AGREE = "make the Secret and lldap agree; no restart is needed"
 _CORRECT_LOGIN = (
@@ -91,6 +95,9 @@ def check_lldap(
         if is_intercepted(error):
             findings.wrong("LLDAP_URL", *_split_advice(error), explains=OUTAGE)
             return None
+        if isinstance(error, LldapError) and error.timed_out:
+            findings.wrong("lldap", str(error), MORE_CPU, explains=OUTAGE)
+            return None
         subject, fix = next(row for kind, row in _MISTAKES.items() if isinstance(error, kind))
         if subject == "login" and operator and operator.secrets:
             names = " or ".join(f"{operator.namespace}/{each}" for each in operator.secrets)
@@ -115,6 +122,21 @@ def _describe(error: Exception) -> str:
     For Unavailable, `explain_probe` would add the advice to run `doctor`, which is useless here.
     """
     return str(error) if isinstance(error, Unavailable) else explain_probe(error).message
+
+
+def check_login_time(session: Session, findings: DoctorFindings) -> None:
+    """Report an lldap that needs more than SLOW_LOGIN_SECONDS for a login."""
+    if session.login_seconds <= SLOW_LOGIN_SECONDS:
+        return
+    # Measure again, because the first login may have included the start of a port-forward.
+    with suppress(LldapError, CredentialsError):
+        session.renew()
+    if (seconds := session.login_seconds) > SLOW_LOGIN_SECONDS:
+        found = (
+            f"a login takes {seconds:.1f} s, and lldap serves no other client meanwhile. Each "
+            "lock-out needs one login"
+        )
+        findings.note("speed", found, MORE_CPU)
 
 
 def check_passwords(session: Session, own: OwnCredentials, findings: DoctorFindings) -> None:
