@@ -143,3 +143,4 @@ nav:
           - The record of grants: adr/0004-grants.md
           - The order of work: adr/0005-work-order.md
           - Lost status updates: adr/0006-unrecorded.md
+          - Our own HTTP connections: adr/0007-http-connections.md
