@@ -82,6 +82,8 @@ class Users:
         self._kube = Kube(self._rest)
         self._instance = servers.chosen_instance
         self._namespace: str | None = servers.flags.get("namespace")
+        self._listed: list[Resource] | None = None
+        self._by_username: dict[str, list[Resource]] = {}
 
     def all(self) -> list[Resource]:
         """List the LldapUsers in the namespace given by -n, or else in all namespaces.
@@ -105,15 +107,7 @@ class Users:
         the object that is named after the username, and raise StatusError if it cannot be read.
         """
         key = user_key(username)
-        try:
-            users = self.all()
-        except StatusError as error:
-            if error.code != HTTPStatus.FORBIDDEN or not self._namespace:
-                raise
-            # A Role that is limited by resourceNames does not allow listing. Get the LldapUser by
-            # name instead, because most LldapUsers are named after their username.
-            users = self._chosen([self._kube.get(LLDAP_USER.kind, self._namespace, key)])
-        found = [each for each in users if lldap_name_of(each) == key]
+        users, found = self._search(key)
         if not found:
             account = self.accounts.find(key)
             raise NoObjectError(self._describe_unknown(username, users, account), account)
@@ -126,6 +120,32 @@ class Users:
                 "Choose one with -n or --lldap-instance"
             )
         return found[0]
+
+    def _search(self, key: str) -> tuple[list[Resource], list[Resource]]:
+        """Return the LldapUsers that were searched, and those of them that have the username.
+
+        Only the first search lists the LldapUsers, because a command may get thousands of names.
+        Later searches read their matches again, since the command may have waited in between.
+        """
+        if self._listed is not None:
+            try:
+                return self._listed, [*map(self.read, self._by_username.get(key, ()))]
+            except StatusError as error:
+                if error.kind is not StatusKind.NOT_FOUND:
+                    raise
+        try:
+            self._listed = self.all()
+        except StatusError as error:
+            if error.code != HTTPStatus.FORBIDDEN or not self._namespace:
+                raise
+            # A Role that is limited by resourceNames does not allow listing. Get the LldapUser by
+            # name instead, because most LldapUsers are named after their username.
+            users = self._chosen([self._kube.get(LLDAP_USER.kind, self._namespace, key)])
+            return users, [each for each in users if lldap_name_of(each) == key]
+        self._by_username = {}
+        for each in self._listed:
+            self._by_username.setdefault(lldap_name_of(each), []).append(each)
+        return self._listed, self._by_username.get(key, [])
 
     def patch(self, user: Resource, body: Object) -> Resource:
         """Apply `body` to the LldapUser as a merge patch, and return the updated object.
