@@ -67,6 +67,8 @@ def test_users_guide_adopts_disables_enables_and_deletes_as_it_says(tmp_path):
         bob = accounts(bed)["bob"]
         reader.go(USERS, stop="## Disable a user")
         carol = accounts(bed)["carol"]
+        assert can_log_in(bed, "dave", password_in(bed, "dave-password"))
+        assert members_of(bed, "support") == {"dave", "erin"}
         first = password_in(bed, "carol-password")
         assert can_log_in(bed, "carol", first)
 

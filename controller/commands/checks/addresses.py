@@ -39,8 +39,8 @@ def find_former_holders(
 def describe_used_address(new: Resource, holder: str) -> str:
     """Return the refusal of a new LldapUser whose address `holder`, a file or an account, uses.
 
-    The message names the person and the address, because it may be one line in the output of a
-    loop that creates many people.
+    The message names the person and the address, because it may be one of many lines about a list
+    of people.
     """
     return (
         f"cannot create the user {new.spec['username']}: {holder} already uses "

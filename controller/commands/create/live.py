@@ -1,27 +1,22 @@
 """Reads the cluster and lldap, where reachable, so that `create` can detect names in use."""
 
-from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import Self
 
 from controller.access.grants import parse_record, stored_values
 from controller.access.specs import group_name_of, is_blank
 from controller.api import LLDAP_GROUP
-from controller.api.commands import folder_command
 from controller.api.reasons import Reason
-from controller.commands.checks.addresses import describe_used_address
-from controller.commands.checks.owners import how_to_restore
 from controller.commands.cluster.connections import is_forbidden, listed, whole_directory
 from controller.commands.plugin.reader import NotAllowedError
 from controller.commands.servers import Servers
-from controller.commands.writing.report import Report, entry_label
+from controller.commands.writing.report import Report
 from controller.configuration.config import Config, ConfigError, CredentialsError
 from controller.configuration.settings import Settings
 from controller.harness import Resource, ready_of
 from controller.kubernetes.client import Kube
 from controller.kubernetes.resource import instance_of
-from controller.ownership.entries import Entry, kind_of, lldap_name_of, name_of
-from controller.ownership.recyclestate import describe_stay, recycle_state
+from controller.ownership.entries import Entry, lldap_name_of, name_of
 from controller.ownership.status import OwnershipStatus
 from informers import ApiFailure, StatusError, StatusKind
 from lldap import LldapError, User
@@ -87,12 +82,12 @@ class ClusterState:
         except ApiFailure as error:
             report.note(f"could not check whether {namespace} has this name ({_why(error)})")
 
-    def group(self, name: str) -> Resource | None:
-        """Return the LldapGroup of this instance that declares the normalized name, or None."""
-        groups = (each for each in self.objects if each.kind == LLDAP_GROUP.kind)
+    def groups(self) -> dict[str, Resource]:
+        """Return the LldapGroups of this instance by the normalized names that they declare."""
+        groups = (each for each in reversed(self.objects) if each.kind == LLDAP_GROUP.kind)
         ours = (each for each in groups if instance_of(each.raw) == self.instance)
         served = (e for e in ours if ready_of(e.recorded).get("reason") not in _WITHOUT_GROUP)
-        return next((each for each in served if lldap_name_of(each) == name), None)
+        return {lldap_name_of(each): each for each in served}
 
     def lacks_namespace(self, name: str) -> bool:
         """Return whether the API server confirms that the namespace does not exist.
@@ -108,33 +103,6 @@ class ClusterState:
         """Return the normalized names of all groups that lldap has or an LldapGroup declares."""
         declared = {lldap_name_of(each) for each in self.objects if each.kind == LLDAP_GROUP.kind}
         return declared | {name_of(each) for each in self.entries if not isinstance(each, User)}
-
-    def describe_namesakes(self, new: Resource, former: set[str]) -> Iterator[str]:
-        """Yield a message for each object or lldap entry that conflicts with the new object.
-
-        An object or entry conflicts if it has the same name. An account in lldap also conflicts if
-        it has the same e-mail address. The addresses of the usernames in `former` may be reused,
-        because those people are disabled or deleted.
-        """
-        name = lldap_name_of(new)
-        address = new.spec.get("email", "").lower()
-        for each in (each for each in self.objects if each.kind == new.kind):
-            is_ours = instance_of(each.raw) == self.instance
-            if each.key == new.key or (is_ours and lldap_name_of(each) == name):
-                yield f"{each.kind} {each.key} has that name already. Choose another"
-        for entry in (each for each in self.entries if kind_of(each).kind == new.kind):
-            if (state := recycle_state(entry)) and group_key(state.name) == name:
-                stay = describe_stay(entry, state)
-                yield f"{stay}. {how_to_restore(state)}. Otherwise choose another name"
-            elif name_of(entry) == name:
-                adopt = folder_command("adopt", name, instance=self.instance)
-                yield (
-                    f"lldap has the {entry_label(entry)} already. Choose another name. If you "
-                    f"mean that very one, apply its former file, or write one with {adopt}"
-                )
-        for entry in (each for each in self.entries if each.id not in former):
-            if address and isinstance(entry, User) and entry.email.lower() == address:
-                yield describe_used_address(new, f"lldap's {entry_label(entry)}")
 
     def built_in(self, name: str) -> Resource | None:
         """Return the LldapGroup of a built-in group, given its metadata.name, or None.

@@ -1,9 +1,10 @@
-"""Builds the manifest of a user, group or application from the arguments of `create`."""
+"""Builds the manifest of a user, group or application from flags, or from a row of a CSV file."""
 
 import argparse
 import csv
 import json
-from collections.abc import Collection, Iterator
+import re
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Any, Final
 
 from controller.api import (
@@ -17,6 +18,7 @@ from controller.api import (
 )
 from controller.api.names import ProfilePolicy
 from controller.api.specs import find_violations
+from controller.commands.reading.peoplelist import Person
 from controller.commands.writing.manifest import Manifest
 from controller.commands.writing.objectnames import LONGEST_OF_USERS, ObjectNames
 from controller.commands.writing.policies import (
@@ -43,13 +45,9 @@ def manifest_of(
     if arguments.kind == "group":
         kind = LLDAP_GROUP
         spec = _group(arguments)
-        names = ObjectNames("group")
-        key = group_key(spec["displayName"])
     else:
         kind = LLDAP_USER
         spec = _user(arguments, groups)
-        names = ObjectNames("user", LONGEST_OF_USERS)
-        key = user_key(spec["username"])
     try:
         json.dumps(spec, ensure_ascii=False).encode()
     except UnicodeError:
@@ -57,6 +55,30 @@ def manifest_of(
     for error in find_violations(kind.spec, spec, "spec"):
         field = error.field.removeprefix("spec.").partition("[")[0]
         raise mistaken(_FLAGS.get(field, "NAME") if kind is LLDAP_USER else "NAME", error.reason)
+    return named_manifest(kind, spec, namespace, instance)
+
+
+def spec_of_row(person: Person, flags: list[str], known: Collection[str]) -> dict[str, Any]:
+    """Return the spec for a row of a list of people, without validating it.
+
+    `flags` has the values of `--group`. A cell separates groups with commas as that flag does, and
+    also with semicolons, vertical bars or line breaks.
+    """
+    parts = []
+    for cell in person.groups:
+        parts += [cell] if group_key(cell) in known else re.split(r"[;|\r\n]", cell)
+    names = [*filter(None, map(str.strip, parts)), *flags]
+    return _person(person.fields, _split_groups(names, known))
+
+
+def named_manifest(kind: Kind, spec: dict[str, Any], namespace: str, instance: str) -> Manifest:
+    """Build the manifest of a user or group, with a metadata.name derived from its lldap name."""
+    if kind is LLDAP_GROUP:
+        names = ObjectNames("group")
+        key = group_key(spec["displayName"])
+    else:
+        names = ObjectNames("user", LONGEST_OF_USERS)
+        key = user_key(spec["username"])
     return new_manifest(kind, f"{namespace}/{names.give([key])[key]}", spec, instance)
 
 
@@ -94,8 +116,8 @@ def _split_groups(flags: list[str], known: Collection[str]) -> Iterator[str]:
 
 
 def _user(arguments: argparse.Namespace, known: Collection[str]) -> dict[str, Any]:
-    groups = list({group_key(e): e for e in _split_groups(arguments.group or [], known)}.values())
-    spec = {
+    groups = list(_split_groups(arguments.group or [], known))
+    fields = {
         "username": arguments.name,
         "email": arguments.email,
         "displayName": arguments.display_name,
@@ -103,23 +125,39 @@ def _user(arguments: argparse.Namespace, known: Collection[str]) -> dict[str, An
     if arguments.kind == "user":
         if not arguments.email:
             raise mistaken("--email", "is missing. lldap needs an address for each user")
+        return _person(fields, groups)
+    if not arguments.namespace:
+        raise mistaken("--namespace", "is missing. Name the one in which the application runs")
+    # Add the prefix `svc-` so that the LldapUser does not adopt an account that the application
+    # already uses. Adopting that account would immediately replace the password that the
+    # application logs in with.
+    name = APPLICATION_PREFIX + arguments.name.removeprefix(APPLICATION_PREFIX)
+    spec = {
+        **fields,
+        "username": name,
+        "email": arguments.email or f"{name.replace(' ', '-')}@example.org",
+        "passwordPolicy": PasswordPolicy.GENERATE.value,
+        POLICY: RETAIN_APPLICATION,
+        "secretTemplate": {"annotations": {"reloader.stakater.com/match": "true"}},
+    }
+    return _with_groups(spec, groups or ["lldap_strict_readonly"])
+
+
+def _person(fields: Mapping[str, str], groups: Iterable[str]) -> dict[str, Any]:
+    spec = {
+        "username": fields["username"],
+        "email": fields["email"],
         # Default to the username, because lldap returns no LDAP `cn` without a display name.
-        spec["displayName"] = arguments.display_name or arguments.name
-        spec["passwordPolicy"] = PasswordPolicy.GENERATE_ONCE.value
-        spec["profilePolicy"] = ProfilePolicy.INITIAL_ONLY.value
-        spec[POLICY] = DELETE
-    else:
-        if not arguments.namespace:
-            raise mistaken("--namespace", "is missing. Name the one in which the application runs")
-        # Add the prefix `svc-` so that the LldapUser does not adopt an account that the application
-        # already uses. Adopting that account would immediately replace the password that the
-        # application logs in with.
-        spec["username"] = name = APPLICATION_PREFIX + arguments.name.removeprefix(
-            APPLICATION_PREFIX
-        )
-        spec["email"] = arguments.email or f"{name.replace(' ', '-')}@example.org"
-        spec["passwordPolicy"] = PasswordPolicy.GENERATE.value
-        spec[POLICY] = RETAIN_APPLICATION
-        spec["secretTemplate"] = {"annotations": {"reloader.stakater.com/match": "true"}}
-        groups = groups or ["lldap_strict_readonly"]
-    return {field: value for field, value in {**spec, "groups": groups}.items() if value}
+        "displayName": fields.get("displayName") or fields["username"],
+        **{name: fields.get(name) for name in ("firstName", "lastName", "expiresAt")},
+        "passwordPolicy": PasswordPolicy.GENERATE_ONCE.value,
+        "profilePolicy": ProfilePolicy.INITIAL_ONLY.value,
+        POLICY: DELETE,
+    }
+    return _with_groups(spec, groups)
+
+
+def _with_groups(spec: dict[str, Any], groups: Iterable[str]) -> dict[str, Any]:
+    """Return the spec with each of the groups once, and without its empty fields."""
+    distinct = list({group_key(each): each for each in groups}.values())
+    return {field: value for field, value in {**spec, "groups": distinct}.items() if value}

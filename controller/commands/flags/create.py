@@ -10,8 +10,15 @@ def add_create(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "kind", choices=("user", "group", "application"), metavar="KIND", help="%(choices)s"
     )
-    parser.add_argument(
+    name = parser.add_argument(
         "name", metavar="NAME", help="The name in lldap. An application gets svc-NAME."
+    )
+    # --from-csv replaces NAME. With nargs="?", argparse would refuse a NAME that follows an option.
+    name.required = False
+    parser.add_argument(
+        "--from-csv",
+        metavar="FILE",
+        help="In place of NAME: a list of people. - is standard input.",
     )
     parser.add_argument("--email", metavar="ADDRESS", help="Required for a user.")
     parser.add_argument("--display-name", metavar="NAME", help="Default for a user: NAME.")

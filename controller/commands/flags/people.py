@@ -13,7 +13,11 @@ def add_account(parser: argparse.ArgumentParser) -> None:
 
 def add_password(parser: argparse.ArgumentParser) -> None:
     """Add the arguments of `password`."""
-    parser.add_argument("names", nargs="+", metavar="NAME", help="Usernames in lldap.")
+    which = parser.add_mutually_exclusive_group(required=True)
+    which.add_argument("names", nargs="*", default=[], metavar="NAME", help="Usernames in lldap.")
+    which.add_argument(
+        "--from-csv", metavar="FILE", help="In place of NAME: the list of people for create."
+    )
     _add_search(parser)
 
 

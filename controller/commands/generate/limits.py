@@ -13,6 +13,7 @@ from controller.commands.reading.documents import MAX_DEPTH, MAX_EXPANSION, MAX_
 from controller.commands.reading.files import MAX_MANIFEST_BYTES
 from controller.commands.reading.findings import MAX_SUGGESTIONS
 from controller.commands.reading.kustomize import BUILD_SECONDS
+from controller.commands.reading.peoplelist import MAX_COLUMNS, MAX_LIST_BYTES, MAX_PEOPLE
 from controller.commands.validate.references import MAX_NESTED_GROUPS
 from controller.commands.writing.manifest import LARGEST_OBJECT
 from controller.commands.writing.repository import MAX_SEARCHED_FILES
@@ -89,6 +90,9 @@ _SECTIONS: Final[dict[str, tuple[str, dict[str, str]]]] = {
             "the time of Kustomize for `-k`": f"{BUILD_SECONDS} s",
             "`plan`: rounds of changes that wait for each other": f"{MAX_ROUNDS}",
             "`import-bootstrap`: a JSON file": _size(LARGEST_FILE),
+            "`--from-csv`: a file": _size(MAX_LIST_BYTES),
+            "`--from-csv`: people in it": f"{MAX_PEOPLE:,}",
+            "`--from-csv`: cells in a row": f"{MAX_COLUMNS:,}",
             "files that are searched around the folder of `--output`": f"{MAX_SEARCHED_FILES:,}",
             "an object that `export` or `import-bootstrap` writes": _size(LARGEST_OBJECT),
         },
@@ -124,7 +128,7 @@ _SECTIONS: Final[dict[str, tuple[str, dict[str, str]]]] = {
             "the message of a condition": _size(MAX_CONDITION_MESSAGE_BYTES),
             f"events that wait to be sent, at {EVENTS_A_SECOND} per second": f"{MAX_UNSENT:,}",
             "`plan --output markdown`": f"{MAX_COMMENT_CHARACTERS:,} characters",
-            "unknown names for which `validate` suggests a known one": f"{MAX_SUGGESTIONS}",
+            "unknown names for which a command suggests a known one": f"{MAX_SUGGESTIONS}",
         },
     ),
 }

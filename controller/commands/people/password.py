@@ -5,7 +5,8 @@ import argparse
 from controller.api import PasswordPolicy
 from controller.commands.people.generatedpassword import REPLACED, advise_reset, wait_for_password
 from controller.commands.people.users import Users
-from controller.commands.refusals import Batch, RefusedError, reporting
+from controller.commands.reading.peoplelist import read_people
+from controller.commands.refusals import ERROR, Batch, RefusedError, reporting
 from controller.commands.servers import Servers
 from controller.commands.terminal.output import say
 from controller.commands.terminal.text import table
@@ -16,9 +17,17 @@ from lldap.names import user_key
 def main(arguments: argparse.Namespace, servers: Servers) -> int:
     """Run the command and return its exit code.
 
-    For one name, print only the password, so that a script can use the output. For several names,
-    print a table. If one account's password cannot be printed, report that and go on with the rest.
+    For one name, print only the password, so that a script can use the output. For several names or
+    a CSV file, print a table. If one account's password cannot be printed, report that and go on
+    with the rest.
     """
+    names = arguments.names
+    if arguments.from_csv:
+        listed = read_people(arguments.from_csv)
+        if listed.mistakes:
+            listed.print_mistakes()
+            return ERROR
+        names = [each.fields["username"] for each in listed.people]
     users = Users(servers)
     if len(arguments.names) == 1:
         say(_read_password(servers, users, arguments.names[0]))
@@ -30,7 +39,7 @@ def main(arguments: argparse.Namespace, servers: Servers) -> int:
         rows.append((username, _read_password(servers, users, username)))
 
     batch = Batch()
-    batch.each(add_row, dict.fromkeys(map(user_key, arguments.names)))
+    batch.each(add_row, dict.fromkeys(map(user_key, names)))
     if rows:
         for line in table([("USERNAME", "PASSWORD"), *rows]):
             say(line)

@@ -56,22 +56,22 @@ def walk_files(
         yield from (path for path in paths if not exists(path) or path.is_file())
 
 
-def read_bytes(source: Path | BinaryIO) -> bytes:
+def read_bytes(source: Path | BinaryIO, limit: int = MAX_MANIFEST_BYTES) -> bytes:
     """Return the content of a file or stream.
 
-    Raises UnreadableError if reading fails or the content exceeds MAX_MANIFEST_BYTES.
+    Raises UnreadableError if reading fails or the content has more than `limit` bytes.
     """
     try:
         if isinstance(source, Path):
             with source.open("rb") as file:
-                return read_bytes(file)
+                return read_bytes(file, limit)
         content = bytearray()
-        while len(content) <= MAX_MANIFEST_BYTES and (block := source.read(2**16)):
+        while len(content) <= limit and (block := source.read(2**16)):
             content += block
     except OSError as error:
         raise UnreadableError(0, f"it cannot be read ({error.strerror})") from None
-    if len(content) > MAX_MANIFEST_BYTES:
-        raise UnreadableError(0, f"it has more than {MAX_MANIFEST_BYTES >> 20} MiB: split it")
+    if len(content) > limit:
+        raise UnreadableError(0, f"it has more than {limit >> 20} MiB: split it")
     return bytes(content)
 
 

@@ -116,21 +116,25 @@ class Folder:
             self._report.note(f"changed to match lldap, also where you had edited: {paths}")
         note_stale_files(manifests, content, self.existing, self._report)
 
-    def add(self, manifest: Manifest) -> None:
-        """Write the manifest to a new file, and report the steps that remain to be done by hand.
+    def add(self, *manifests: Manifest) -> None:
+        """Write each manifest to a new file, and report the steps that remain to be done by hand.
 
-        Raise OutputError if the path is taken, or if an unreadable file seems to declare the
-        object.
+        If `describe_occupied` finds an obstacle for one of them, raise OutputError and write none.
         """
+        if why := next(filter(None, map(self.describe_occupied, manifests)), None):
+            raise OutputError(why)
+        created = {self._path_of(each): each for each in manifests}
+        for path, manifest in created.items():
+            self._create(path, manifest)
+        note_new_files(created, self.existing, self._report)
+
+    def describe_occupied(self, manifest: Manifest) -> str | None:
+        """Return a message if the manifest's path is taken, or an unreadable file may hold it."""
         path = self._path_of(manifest)
-        if hidden := self.existing.describe_hidden(
-            manifest.kind, manifest.namespace, manifest.name
-        ):
-            raise OutputError(hidden)
-        if os.path.lexists(path):
-            raise OutputError(f"{path}: it holds something else: rename or delete the file")
-        self._create(path, manifest)
-        note_new_files({path: manifest}, self.existing, self._report)
+        hidden = self.existing.describe_hidden(manifest.kind, manifest.namespace, manifest.name)
+        if not hidden and os.path.lexists(path):
+            return f"{path}: it holds something else: rename or delete the file"
+        return hidden
 
     def set_field(self, written: ExistingManifest, name: str, value: object) -> bool:
         """Set a spec field in the object's file, and return whether that changed the object.

@@ -278,10 +278,10 @@ REPAIRS = [
         "was deleted in lldap", has_members("family", "bob", "carol"), BOB),
 
     # Adopting
-    Row("create/live describe_namesakes adopt", [],
+    Row("create/taken describe_conflicts adopt", [],
         output("create user erin --email e@example.org --output accounts"),
         "lldap has the user", is_ready("erin"), ["erin", "club"], then=[apply]),
-    Row("create/live describe_namesakes adopt", [rename_folder],
+    Row("create/taken describe_conflicts adopt", [rename_folder],
         output("create group club --output 'my files'"),
         "lldap has the group", has_members("club", "erin")),
     Row("people/accounts advise_without_object adopt", RETAINED, output("password bob"),

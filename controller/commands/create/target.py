@@ -1,0 +1,76 @@
+"""Chooses the folder and namespace of new objects, and collects what exists there already."""
+
+import argparse
+from contextlib import suppress
+from typing import Final
+
+from controller.api import LLDAP_GROUP
+from controller.commands.create.live import ClusterState
+from controller.commands.create.taken import Taken
+from controller.commands.servers import Servers
+from controller.commands.writing.existing import Existing
+from controller.commands.writing.manifest import Manifest
+from controller.commands.writing.output import Folder
+from controller.commands.writing.report import Report
+from controller.configuration.config import ConfigError
+from controller.harness import Resource
+from lldap.names import group_key
+
+PEOPLE: Final = "people"
+
+
+class Target:
+    """The place that new objects go to. `folder` is None if the manifests are only printed."""
+
+    def __init__(self, arguments: argparse.Namespace, servers: Servers, report: Report) -> None:
+        """Read lldap, the cluster and the output folder, each once. Raises OutputError."""
+        if arguments.dry_run == "client":
+            self.live = ClusterState(servers.setting("lldap_instance"))
+        else:
+            self.live = ClusterState.read(servers, report)
+        path = arguments.output
+        dry_run = arguments.dry_run != "none"
+        self.folder = Folder(path, self.live.instance, report, dry_run=dry_run) if path else None
+        existing = self.folder.existing if self.folder else Existing()
+        usual = existing.usual_namespace()
+        self.namespace: str = (
+            arguments.namespace or usual or _default_namespace(servers, self.live, report)
+        )
+        # A manifest in the folder that names no namespace is assumed to be applied to this one.
+        self.home = usual or PEOPLE
+        self.live.read_namespace(servers, self.namespace, report)
+        self.group_files = {
+            group_key(str(each.body["spec"].get("displayName"))): each
+            for each in existing.objects(LLDAP_GROUP.kind)
+        }
+        self.group_names = {*self.group_files, *self.live.group_names()}
+        self.taken = Taken(existing, self.live, servers.clock.now())
+
+    def describe_conflict(self, manifest: Manifest) -> str | None:
+        """Return a message if the manifest's name, address or file is taken, or else None."""
+        conflict = next(self.taken.describe_conflicts(Resource(manifest.body)), None)
+        return conflict or (self.folder.describe_occupied(manifest) if self.folder else None)
+
+
+def _default_namespace(servers: Servers, live: ClusterState, report: Report) -> str:
+    """Return the namespace of the kubeconfig's context, or else `people`.
+
+    The result is always `people` in the setup for one admin, because only objects in that namespace
+    may manage every person. It is also `people` if the setup is unknown, unless the reason is that
+    the user may not read the operator's settings. Such a user is a tenant.
+    """
+    namespace = None
+    with suppress(ConfigError):
+        namespace = servers.context.namespace if servers.context else None
+    if not namespace or namespace == PEOPLE:
+        return PEOPLE
+    if live.is_tenant:
+        return namespace
+    if live.config is None:
+        report.note(f"the namespace is {PEOPLE}. For that of your context, add -n {namespace}")
+        return PEOPLE
+    # With the defaults, the built-in groups are in the operator's namespace. An object there can
+    # make admins, so a context that was left on that namespace must not choose it.
+    privileged = live.config.lldap_virtual_group_namespace
+    has_defaults = privileged == live.config.pod_namespace
+    return namespace if has_defaults and namespace != privileged else PEOPLE

@@ -1,0 +1,155 @@
+"""Tests `create user --from-csv`, and `password --from-csv`, which prints the first passwords."""
+
+import io
+import json
+from pathlib import Path
+from unittest.mock import patch
+
+import pytest
+import yaml
+
+from tests.support.oneadmin import PAST_THE_DELAY, USER, wait
+
+CREATE = "create user --from-csv people.csv --output accounts"
+
+
+def save(*lines):
+    Path("people.csv").write_text("\r\n".join(lines), encoding="utf-8-sig")
+
+
+def files(admin):
+    return {path: path.read_bytes() for path in admin.folder.rglob("*.yaml")}
+
+
+def printed(admin, text, flags=""):
+    return admin.run(f"create user --from-csv - {flags}", stdin=io.BytesIO(text.encode()))
+
+
+def test_list_leads_to_working_first_passwords_and_can_be_run_again_when_longer(cli_bed):
+    cli_bed.must("create group chess --output accounts")
+    rows = ["E-Mail;User name;Teams", "e@example.org;Erin;family, chess", "f@example.org;finn f"]
+    save(*rows)
+    before = files(cli_bed)
+    assert "2 new users, 0 skipped" in cli_bed.must(f"{CREATE} --dry-run")
+    assert files(cli_bed) == before
+    cli_bed.must(CREATE)
+    cli_bed.apply()
+    before = files(cli_bed)
+    save(*rows, "g@example.org;gina;chess")
+    said = cli_bed.must(CREATE)
+    assert "people.csv:2: skipped: erin exists already" in said
+    assert files(cli_bed).items() - before.items() == {
+        (cli_bed.file("gina").absolute(), cli_bed.file("gina").read_bytes())
+    }
+    cli_bed.apply()
+    _, *table = cli_bed.must("password --from-csv people.csv").splitlines()
+    passwords = dict(line.rsplit(maxsplit=1) for line in table)
+    assert list(passwords) == ["erin", "finn f", "gina"]
+    assert all(cli_bed.logs_in(*each) for each in passwords.items())
+    assert set(cli_bed.web_ui.members("chess")) == {"erin", "gina"}
+
+
+def test_row_gives_manifest_of_create_user_with_its_further_fields_as_text(admin):
+    flags = "--group all -n team --dry-run=client"
+    single = admin.run(f"create user 007 --email a@example.org {flags}").out
+    assert printed(admin, "007,a@example.org", flags).out == single
+    text = (
+        "username,email,Display Name,first_name,Last name,Group 1,Group 2,Expiry date\n"
+        '007,a@example.org,=1+1,no,"a: #b\nc","x; y\nz",1e3|ALL,30.06.2040'
+    )
+    out = printed(admin, text, flags).out
+    assert yaml.safe_load(out)["spec"] == yaml.safe_load(single)["spec"] | {
+        "displayName": "=1+1",
+        "firstName": "no",
+        "lastName": "a: #b c",
+        "groups": ["x", "y", "z", "1e3", "all"],
+        "expiresAt": "2040-06-30",
+    }
+    as_json = json.loads(printed(admin, text, f"{flags} -o json").out)
+    assert (as_json["kind"], as_json["items"]) == ("List", [yaml.safe_load(out)])
+
+
+def test_every_bad_row_is_reported_with_its_line_and_nothing_is_written(cli_bed):
+    cli_bed.web_ui.make_user("sam")
+    cli_bed.file("kim").write_text("# notes\n")
+    rows = {
+        "ERIN,e2@example.org": 'line 2 has the username "erin" too',
+        "finn,E@example.org": 'line 2 has the address "e@example.org" too',
+        "a/b,ab@example.org": "username must not contain",
+        "gina,g@example.org,01/02/2040": "can mean 2040-01-02 or 2040-02-01",
+        "hal": "no e-mail address",
+        "bob,other@example.org": "bob.yaml has that name already",
+        "sam,s@example.org": 'lldap has the user "sam" already',
+        "ida,sam@by-hand.example": "already uses sam@by-hand.example",
+        "kim,k@example.org": "holds something else",
+        '"lee\nlou",l@example.org': "invisible characters",
+    }
+    save("user,mail,expires", "erin,e@example.org", *rows)
+    before = files(cli_bed)
+    code, out, err = cli_bed.run(f"{CREATE} -o yaml")
+    assert (code, out, files(cli_bed)) == (2, "", before)
+    *lines, last = err.splitlines()
+    for number, (line, cause) in enumerate(zip(lines, rows.values(), strict=True), 3):
+        assert line.startswith(f"people.csv:{number}: ")
+        assert cause in line
+    assert last == "nothing was written"
+    assert cli_bed.run("password --from-csv people.csv").code == 2
+    save("erin,e@example.org", "bob,other@example.org")
+    assert (cli_bed.run(CREATE).code, files(cli_bed)) == (1, before)
+
+
+def test_leavers_and_accounts_without_object_are_skipped_and_get_no_manifest(cli_bed):
+    cli_bed.web_ui.make_user("sam")
+    cli_bed.bed.merge(USER, "bob", {"spec": {"disabled": True}})
+    cli_bed.delete("carol")
+    wait(cli_bed.bed, PAST_THE_DELAY)
+    text = "".join(f"{name},{name}@BY-HAND.example\n" for name in ("bob", "carol", "dave", "Sam"))
+    code, out, err = printed(cli_bed, text)
+    assert (code, out, err.count("exists already"), err.count("is disabled")) == (0, "", 4, 2)
+    code, out, err = printed(cli_bed, "robert,bob@by-hand.example")
+    assert (code, "<stdin>:1: the address of robert belonged to bob" in err) == (0, True)
+
+
+def test_missing_group_is_named_once_for_all_rows(cli_bed):
+    err = printed(cli_bed, "user,mail,team\na,a@example.org,famly\nb,b@example.org,Famly").err
+    assert err.count('no group "famly" was found; the nearest is "family"') == 1
+
+
+def test_requests_of_create_and_lists_of_password_do_not_grow_with_the_rows(cli_bed):
+    bed = cli_bed.bed
+
+    def count(line, rows):
+        save(*(f"u{n},u{n}@example.org" for n in range(rows)))
+        with (
+            patch.object(bed.lldap, "send", wraps=bed.lldap.send) as lldap,
+            patch.object(bed.admin, "get", wraps=bed.admin.get) as cluster,
+        ):
+            cli_bed.must(line)
+        return lldap.call_count, [call.args[0] for call in cluster.call_args_list]
+
+    few = count(f"{CREATE} --dry-run", 1)
+    assert few[0] > 0
+    assert count(CREATE, 4) == few
+    cli_bed.apply()
+    paths = count("password --from-csv people.csv", 4)[1]
+    assert sum(path.endswith("/lldapusers") for path in paths) == 1
+
+
+@pytest.mark.parametrize(
+    ("line", "blamed"),
+    [
+        ("user", "NAME: is missing"),
+        ("user a --from-csv x", "NAME: comes from"),
+        ("user --email a@b --from-csv x", "--email: comes from"),
+        ("group --from-csv x", "--from-csv: reads only people"),
+        ("user --from-csv x", "x: it cannot be read"),
+        ("user --from-csv -", "add -i"),
+    ],
+)
+def test_wrong_command_line_is_refused(admin, line, blamed):
+    code, _, err = admin.run(f"create {line}")
+    assert (code, blamed in err) == (2, True), err
+
+
+def test_name_may_still_follow_an_option(admin):
+    assert "username: erin" in admin.run("create user --email e@example.org erin").out
