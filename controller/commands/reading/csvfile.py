@@ -44,8 +44,9 @@ def decode_csv(content: bytes) -> tuple[str, bool]:
         is_guessed = True
     if "\0" in text or (is_guessed and "\ufffd" in text):
         raise UnreadableError(0, f"it is not text in a known encoding. {_SAVE_AGAIN}")
-    # Files that were joined with `cat` have further byte order marks.
-    return text.replace("\ufeff", ""), is_guessed
+    # Files that were joined with `cat` have further byte order marks. A first line such as `sep=;`
+    # is a hint for Excel, and is not a row.
+    return re.sub(r"\Asep=.|\ufeff", "", text), is_guessed
 
 
 def rows_of(text: str, separator: str) -> Iterator[Row]:

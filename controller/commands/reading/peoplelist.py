@@ -41,6 +41,7 @@ _TITLES: Final = {
 _FIELDS: Final = {title: name for name, titles in _TITLES.items() for title in titles.split()}
 _REQUIRED: Final = {"username": "Username", "email": "Email"}
 _WITHOUT_HEADER: Final = Row(0, list(_REQUIRED))
+_ADD_HEADER: Final = "Fill it in, or add a header that names the columns Username and Email"
 
 
 class Person(NamedTuple):
@@ -109,7 +110,7 @@ def _read_rows(text: str, found: PeopleList) -> None:
             why = f"it has more cells than the header. Quote each cell that has {quoted(separator)}"
             found.mistakes.append((row.line, why))
         else:
-            _add_person(row, columns, found)
+            _add_person(row, header, columns, found)
     titles = dict(enumerate(header.cells))
     ignored.update(index for index, title in titles.items() if title and index not in used)
     if ignored:
@@ -181,7 +182,7 @@ def _columns_of(header: Row) -> dict[str, list[int]]:
     return dict(columns)
 
 
-def _add_person(row: Row, columns: dict[str, list[int]], found: PeopleList) -> None:
+def _add_person(row: Row, header: Row, columns: dict[str, list[int]], found: PeopleList) -> None:
     cells = {name: [_cell(row, index) for index in indexes] for name, indexes in columns.items()}
     groups = cells.pop("groups", [])
     fields = {name: cell for name, (cell,) in cells.items() if cell}
@@ -194,15 +195,13 @@ def _add_person(row: Row, columns: dict[str, list[int]], found: PeopleList) -> N
             fields["expiresAt"] = expiry_of(expiry)
         except ValueError as error:
             found.mistakes.append((row.line, str(error)))
-    if "username" not in fields:
-        why = f"column {columns['username'][0] + 1} has no username. Fill it in, or remove the row"
-        found.mistakes.append((row.line, why))
-    elif "@" not in fields.get("email", ""):
-        number = columns["email"][0] + 1
-        why = f"column {number} has no e-mail address. Fill it in, or remove the row"
-        found.mistakes.append((row.line, why))
-    else:
+    if "username" in fields and "@" in fields.get("email", ""):
         found.people.append(Person(row.line, fields, groups))
+        return
+    name = "email" if "username" in fields else "username"
+    words = "e-mail address" if name == "email" else name
+    advice = "Fill it in, or remove the row" if header.line else _ADD_HEADER
+    found.mistakes.append((row.line, f"column {columns[name][0] + 1} has no {words}. {advice}"))
 
 
 def _cell(row: Row, index: int) -> str:

@@ -45,6 +45,7 @@ REFUSED = {
     "no username column": (f"Person,Email\n{DAVE}", 1, "the title Username"),
     "two address columns": (f"User,Mail,E-Mail\n{DAVE}", 1, '"Mail", "E-Mail"'),
     "unknown header": (f"Benutzer,Adresse\n{DAVE}", 1, "column 2 has no e-mail address"),
+    "other order without a header": ("d@example.org,dave", 1, "add a header"),
     "open quote": (f'User,Mail,Note\ndave,d@example.org,"5\n{ERIN}', 2, "quotation mark"),
     "unquoted separator": (f"{PLAIN}finn,f@example.org,Doe, Jr.\n", 4, "more cells"),
     "no username": (f'{HEADER}a,a@b,"two\nlines"\n,f@example.org\n', 4, "no username"),
@@ -80,7 +81,8 @@ def test_unusable_file_gives_one_mistake_with_its_line_and_cause(read, form):
 
 @pytest.mark.parametrize("separator", ",;\t")
 def test_file_without_header_has_username_and_address_and_ignores_the_rest(read, separator):
-    listed = read("\ufeffuser,u@example.org,sales\nerin,e@example.org\n".replace(",", separator))
+    text = "\ufeffsep=,\nuser,u@example.org,sales\nerin,e@example.org\n"
+    listed = read(text.replace(",", separator))
     assert [each.fields for each in listed.people] == [
         {"username": "user", "email": "u@example.org"},
         {"username": "erin", "email": "e@example.org"},
