@@ -19,7 +19,7 @@ SOURCE_LINK = re.compile(r"\[(`[\w.]+`)\]\(\.\./([\w/]+\.py)\)")
 # A search for a reason or a setting should find its definition first. Without a weight, the long
 # tables of the reference rank below any short section that has the same word.
 SEARCH_WEIGHTS = {
-    "reference/reasons.html#reasons-of-ready": 20,
+    "reference/reasons.html#reasons-of-ready": 10,
     "reference/configuration.html": 10,
     "changelog.html": 0.2,
     "design-differences.html": 0.2,
