@@ -88,6 +88,8 @@ class Manager:
     def __init__(self, process: Process, stop: Stop) -> None:
         self._process = process
         self._operator: Operator | None = None
+        # These are the names of the informers that have passed their readiness check.
+        self._ready: set[str] = set()
         self._runner = Runner(
             stop,
             elector=process.elector,
@@ -106,7 +108,9 @@ class Manager:
     def readiness(self) -> dict[str, Check]:
         """Return the readiness checks, which cover the cluster's id and each informer's first list.
 
-        lldap is not checked, so the pod stays ready while lldap is down.
+        lldap is not checked, so the pod stays ready while lldap is down. A namespace in
+        WATCH_NAMESPACES that the operator may not list does not count either. Deleting a namespace
+        deletes the operator's RoleBinding there, and that must not stop the operator's rollouts.
         """
         names = [*(kind.plural for kind in KINDS), SECRETS]
         return {
@@ -118,7 +122,12 @@ class Manager:
         def check() -> str | None:
             if self._operator is None:
                 return "not listed yet"
-            return check_listed(next(i for i in self._operator.all_informers if i.name == name))
+            informer = next(i for i in self._operator.all_informers if i.name == name)
+            is_restricted = self._operator.settings.namespaces is not None
+            if is_restricted and all(r.has_listed or _is_forbidden(r) for r in informer.reflectors):
+                # Remember the result, because an outage of the API server replaces the last error.
+                self._ready.add(name)
+            return None if name in self._ready else check_listed(informer)
 
         return check
 
@@ -184,8 +193,20 @@ class Manager:
                 f"worker-{number}", operator.pool.step, on_stop=operator.stop_workers
             )
         _LOG.info("working")
-        if empty := ", ".join(operator.empty_namespaces()):
+        unlisted = operator.cache.unlisted_namespaces()
+        for namespace in sorted(unlisted):
+            _LOG.error(
+                "WATCH_NAMESPACES: the namespace %s cannot be listed, so its objects are ignored, "
+                "including their lock-outs; doctor says what to do",
+                namespace,
+            )
+        if empty := ", ".join(e for e in operator.empty_namespaces() if e not in unlisted):
             _LOG.warning("WATCH_NAMESPACES: there is no object in %s; check the spelling", empty)
+
+
+def _is_forbidden(reflector: Reflector) -> bool:
+    error = reflector.last_error
+    return isinstance(error, StatusError) and error.kind is StatusKind.FORBIDDEN
 
 
 def lacks_crd_or_permission(reflector: Reflector) -> bool:

@@ -75,7 +75,7 @@ class SharedInformer:
         """
         self.name = name
         self.store = Store(indexers)
-        self.lister = Lister(self.store)
+        self.lister = Lister(self.store, self._unlisted_namespaces)
         scopes = listwatch if isinstance(listwatch, Mapping) else {"": listwatch}
         self._transform = transform
         self._metrics: InformerMetrics = metrics or NoMetrics()
@@ -131,6 +131,10 @@ class SharedInformer:
         """
         with self._lock:
             return not self._unlisted
+
+    def _unlisted_namespaces(self) -> frozenset[str]:
+        with self._lock:
+            return frozenset(filter(None, self._unlisted))
 
     def add_handler(self, handler: Handler, *, name: str = "") -> Registration:
         """Register `handler`, which first receives all cached objects and then later changes.

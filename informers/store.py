@@ -153,10 +153,19 @@ class _Index:
 class Lister:
     """A thread-safe, read-only view of a Store. Callers must not modify the returned objects."""
 
-    __slots__ = ("_store",)
+    __slots__ = ("_store", "_unlisted")
 
-    def __init__(self, store: Store) -> None:
+    def __init__(self, store: Store, unlisted: Callable[[], frozenset[str]] = frozenset) -> None:
         self._store = store
+        self._unlisted = unlisted
+
+    def unlisted_namespaces(self) -> frozenset[str]:
+        """Return the watched namespaces whose first list has not succeeded yet.
+
+        The store has no objects of such a namespace, although the API server may have some. The
+        result is always empty for an informer that watches the whole cluster.
+        """
+        return self._unlisted()
 
     def get(self, namespace: str | None, name: str) -> Object | None:
         """Return the object or None. `namespace` is None for cluster-scoped objects."""

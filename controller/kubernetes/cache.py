@@ -91,6 +91,14 @@ class Cache:
         self._listers = listers
         self._secrets = secrets
 
+    def unlisted_namespaces(self) -> frozenset[str]:
+        """Return the namespaces in WATCH_NAMESPACES that this process could not list yet.
+
+        For example, deleting a namespace also deletes the operator's RoleBinding there. An object
+        of such a namespace may exist although the cache lacks it.
+        """
+        return frozenset().union(*(each.unlisted_namespaces() for each in self._listers.values()))
+
     def get(self, kind: Kind, namespace: str, name: str) -> Resource | None:
         """Return the object from the informer cache, or None if the cache does not have it."""
         found = self._listers[kind.kind].get(namespace, name)

@@ -332,6 +332,29 @@ def test_manager_exits_1_promptly_without_releasing_lease_after_losing_leadershi
     assert bed.election.released_at is None
 
 
+def test_forbidden_watched_namespace_keeps_replica_ready_also_during_a_later_outage(caplog):
+    bed, answer = ManagerBed(), [status_answer(503, "ServiceUnavailable")]
+    bed._settings["namespaces"] = frozenset({"lldap-system", "team-a", "team-b"})
+    bed.api_transport.before = lambda call: answer[0] if "/team-b/" in call.path else None
+    bed.user("alice")
+
+    def all_fail_with(code):
+        bed.clock.advance(5.0)
+        return all(each.last_error.code == code for each in bed.operator.all_informers)
+
+    with bed.running():
+        until("it has asked", lambda: ask(bed, "/readyz")[1].count("cannot be listed") == 5)
+        answer[0] = status_answer(403, "Forbidden")
+        until("the lists are refused", lambda: all_fail_with(403))
+        assert ask(bed, "/readyz")[0] == 200
+        until("the log names it", lambda: "the namespace team-b cannot be listed" in caplog.text)
+        until("alice is Ready", lambda: bed.ready("LldapUser", "alice")[0] == "True")
+        answer[0] = status_answer(503, "ServiceUnavailable")
+        until("the outage is seen", lambda: all_fail_with(503))
+        assert ask(bed, "/readyz")[0] == 200
+    assert "there is no object in team-b" not in caplog.text
+
+
 @pytest.mark.parametrize(
     "refusal",
     [status_answer(403, "Forbidden", "cannot list"), raw_answer(404, b"404 page not found\n")],

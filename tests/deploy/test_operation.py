@@ -56,16 +56,14 @@ def test_operator_reconciles_watched_namespace_that_is_created_late_or_recreated
     home.user("carol", deletionPolicy="Delete")
     home.wait("LldapUser", "carol")
     # team-late does not exist yet, so the operator has no RoleBinding there and gets 403. The
-    # operator is not ready, but stays alive and reconciles the other namespace.
-    assert replica.probe("/readyz") == 503
-    assert replica.probe("/healthz") == 200
+    # operator is ready all the same, and reconciles the other namespace.
+    assert replica.probe("/readyz") == 200
 
     for _ in range(2):
         team = stack.enter_context(people(installed, "team-late"))
         installed.kubectl("apply", "-n", "team-late", "-k", "deploy/watched-namespace")
         team.user("alice", deletionPolicy="Delete")
         team.wait("LldapUser", "alice")
-        wait_until(lambda: replica.probe("/readyz") == 200, "readiness")
         assert "alice" in lldap.directory()["users"]
 
         # Delete the LldapUser first. Deleting the namespace may remove the operator's RoleBinding

@@ -11,20 +11,22 @@ from typing import NamedTuple
 from controller.access.cacheview import Account, CacheView
 from controller.access.decision import decide_all
 from controller.access.gather import gather_facts
-from controller.access.specs import group_name_of, user_id_of
+from controller.access.specs import allows, group_name_of, included_groups, user_id_of
 from controller.access.verdict import Cause, Decision, Verdict
 from controller.api import LLDAP_GROUP, LLDAP_MEMBERSHIP, LLDAP_USER
 from controller.api.names import USER_LABEL
 from controller.api.reasons import Reason
 from controller.dispatch.uninstall import UninstallGuard
-from controller.harness import ObjectGone, Resource, StaleObject, ready_of, reread
+from controller.harness import ObjectGone, Resource, StaleObject, fail, ready_of, reread
 from controller.kubernetes.cache import Cache, pair
 from controller.kubernetes.client import Kube
 from controller.kubernetes.resource import in_dry_run, is_paused
-from controller.ownership.entries import Entry, kind_of, name_of
+from controller.ownership.entries import Entry, describe_entry, kind_of, name_of
 from controller.ownership.formerowner import former_owner, was_of_namespace
+from controller.ownership.ownerattribute import OwnerAttribute, parse_owner
 from controller.process.clock import Clock
 from controller.reconcilers.common.locks import KeyedLocks
+from lldap import Group
 
 # A list of a namespace's LldapMemberships is reused for up to this long, so that an edit that
 # removes many members does not cause one list request for each member.
@@ -74,6 +76,8 @@ class Confirmation:
         Raise StaleObject if the decision is based on outdated objects. The requests to the API
         server can also raise ReasonedError and the errors of the REST client.
         """
+        if decision.cause is Cause.NOT_EXACT:
+            self._raise_if_unlisted(view, account, decision.group)
         source = decision.source
         group = None if decision.cause is Cause.DISABLED else view.owner(decision.group)
         sources = (source, *(each.source for each in decision.evaluations), account.owner, group)
@@ -108,6 +112,32 @@ class Confirmation:
             raise StaleObject from None
         if (is_paused(now), in_dry_run(now)) != (is_paused(cached), in_dry_run(cached)):
             raise StaleObject
+
+    def _raise_if_unlisted(self, view: CacheView, account: Account, group: Group) -> None:
+        """Raise ReasonedError if a namespace that cannot be listed may declare this member.
+
+        exactMembers removes a member because no object declares it, so a namespace that only looks
+        empty would lose its members. A namespace that the group does not allow keeps no member.
+        """
+        unlisted = self._cache.unlisted_namespaces()
+        owner = view.owner(group)
+        if not unlisted or owner is None:
+            return
+        included = view.groups(account.group_ids) if included_groups(owner) else []
+        entries: list[Entry] = [account.user, *included]
+        owners = (parse_owner(each.attributes) for each in entries)
+        involved = {each.namespace for each in owners if isinstance(each, OwnerAttribute)}
+        involved.update(each.namespace for each in account.record.grants_for(group))
+        for namespace in sorted(involved & unlisted):
+            if allows(owner, namespace):
+                raise fail(
+                    Reason.DEPENDENCY_NOT_READY,
+                    f"{describe_entry(group)} keeps the member {account.user.id}, because the "
+                    f"operator cannot list the namespace {namespace}, whose objects may declare "
+                    "that member. Give the operator its permissions there, or remove the namespace "
+                    "from WATCH_NAMESPACES",
+                    after=LIST_SECONDS,
+                )
 
     def _raise_if_returning(self, view: CacheView, entry: Entry) -> None:
         """Raise StaleObject if a recreated object is about to take this account or group back.

@@ -1,0 +1,141 @@
+"""Tests a newly started operator that may not list one of the namespaces in WATCH_NAMESPACES."""
+
+import pytest
+
+from controller.manager import lacks_crd_or_permission
+from tests.support.access import generate, groups_of
+from tests.support.bed import NAMESPACES, Bed
+from tests.support.kubebed import status_answer
+
+LOST = "team-b"
+PASSWORD = "a password of her own"
+
+
+class RestrictedBed(Bed):
+    """A test bed whose operator can lose all its permissions in the namespace LOST."""
+
+    is_forbidden = False
+
+    def __init__(self, **settings):
+        super().__init__(namespaces=frozenset(NAMESPACES), **settings)
+
+    def operators_transport(self):
+        transport = super().operators_transport()
+        refusal = status_answer(403, "Forbidden")
+        transport.before = lambda call: (
+            refusal if self.is_forbidden and f"/namespaces/{LOST}/" in call.path else None
+        )
+        return transport
+
+    def has_looked(self):
+        reflectors = (r for each in self.operator.all_informers for r in each.reflectors)
+        return all(each.has_listed or lacks_crd_or_permission(each) for each in reflectors)
+
+    def restart_without_permissions(self):
+        self.run(62, step=31)
+        self.is_forbidden = True
+        self.start()
+        self.run(180, step=30)
+
+
+def by_spec_groups(bed):
+    bed.user("tom", LOST, groups=["staff"])
+
+
+def by_membership(bed):
+    bed.user("tom", LOST)
+    bed.membership("tom", "staff", LOST)
+
+
+def by_included_group(bed):
+    bed.group("chess", LOST)
+    bed.user("tom", LOST, groups=["chess"])
+
+
+def by_included_group_of_user_elsewhere(bed):
+    bed.group("chess", LOST, allowedNamespaces=["team-a"])
+    bed.user("tom", groups=["chess"])
+
+
+def with_exact_group(declare):
+    bed = RestrictedBed()
+    included = ["chess"] if "included" in declare.__name__ else []
+    bed.group("staff", exactMembers=True, allowedNamespaces=[LOST], includeGroups=included)
+    declare(bed)
+    return bed
+
+
+@pytest.mark.parametrize(
+    "declare",
+    [by_spec_groups, by_membership, by_included_group, by_included_group_of_user_elsewhere],
+)
+def test_exact_group_keeps_member_that_unlisted_namespace_declares(declare):
+    bed = with_exact_group(declare)
+    bed.run(62, step=31)
+    before = groups_of(bed, "tom")
+    assert "staff" in before
+    bed.clear_logs()
+    bed.restart_without_permissions()
+    assert (groups_of(bed, "tom"), bed.mutations()) == (before, [])
+
+    bed.is_forbidden = False
+    bed.run(90, step=30)
+    assert (groups_of(bed, "tom"), bed.ready("LldapGroup", "staff")) == (
+        before,
+        ("True", "Verified"),
+    )
+
+
+def test_exact_group_still_adds_and_removes_other_members_while_it_keeps_one():
+    bed = with_exact_group(by_spec_groups)
+    bed.user("ann", groups=["staff"])
+    bed.user("eve")
+    bed.restart_without_permissions()
+    assert f"cannot list the namespace {LOST}" in bed.message("LldapGroup", "staff")
+    bed.user("ann", groups=[])
+    bed.user("bob", groups=["staff"])
+    staff = bed.operator.mirror.group_by_name("staff")
+    bed.operator.directory.client.add_user_to_group("eve", staff.id)
+    bed.run(180, step=30)
+    members = [name for name in ("ann", "bob", "eve", "tom") if groups_of(bed, name)]
+    assert members == ["bob", "tom"]
+
+
+def test_member_from_unlisted_namespace_leaves_group_that_stops_allowing_the_namespace():
+    bed = with_exact_group(by_spec_groups)
+    bed.restart_without_permissions()
+    bed.group("staff", exactMembers=True)
+    bed.run(90, step=30)
+    assert groups_of(bed, "tom") == set()
+
+
+def test_user_elsewhere_is_locked_out_and_leaves_group_of_unlisted_namespace():
+    bed = with_exact_group(by_included_group_of_user_elsewhere)
+    bed.run(2)
+    bed.lldap.set_password("tom", PASSWORD)
+    bed.restart_without_permissions()
+    bed.user("tom", groups=["chess"], disabled=True)
+    bed.run(3)
+    assert (bed.login("tom", PASSWORD), groups_of(bed, "tom")) == (401, set())
+
+
+def test_other_namespace_cannot_adopt_account_of_unlisted_namespace():
+    bed = with_exact_group(by_spec_groups)
+    bed.restart_without_permissions()
+    bed.clear_logs()
+    bed.user("tom")
+    bed.run(60, step=30)
+    assert (bed.ready("LldapUser", "tom")[0], bed.mutations()) == ("False", [])
+
+
+def test_account_in_recycle_bin_is_locked_out_but_not_deleted_while_its_namespace_is_unlisted():
+    bed = RestrictedBed(deletion_delay_seconds=120, recycle_bin_seconds=300)
+    bed.group("staff", allowedNamespaces=[LOST])
+    bed.user("wiki", LOST, groups=["staff"], **generate("wiki"))
+    bed.run(2)
+    bed.lldap.set_password("wiki", PASSWORD)
+    bed.delete("LldapUser", "wiki", LOST)
+    bed.restart_without_permissions()
+    bed.run(600, step=100)
+    assert (bed.login("wiki", PASSWORD), groups_of(bed, "wiki")) == (401, set())
+    assert bed.operator.mirror.user("wiki")
