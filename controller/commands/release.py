@@ -37,7 +37,7 @@ from controller.harness import (
 from controller.kubernetes.client import Kube
 from controller.kubernetes.resource import instance_of, service
 from controller.kubernetes.secrets import Secrets, is_generated, owners_but_users
-from controller.login.record import GENERATING
+from controller.login.record import GENERATING, is_password_revoked
 from controller.ownership.entries import kind_of, lldap_name_of
 from controller.ownership.ownerattribute import Invitation, OwnerAttribute, parse_owner
 from controller.ownership.recyclestate import describe_recycled, recycle_state
@@ -84,6 +84,7 @@ def run_release(arguments: argparse.Namespace, servers: Servers, say: Say, compl
         dry_run=arguments.dry_run,
         only=arguments.object,
         complain=complain,
+        is_operator_running=bool((operator := servers.installed_operator) and operator.replicas),
     )
     verb = "to withdraw" if arguments.dry_run else "withdrawn"
     if arguments.invitations:
@@ -146,6 +147,10 @@ class Release:
     name. `moved` selects the objects whose instance label now names another instance, together with
     the LldapMemberships that were generated for those objects.
 
+    With `is_operator_running`, an account in the recycle bin that still has its password keeps its
+    owner attribute. The running operator would write the attribute again, because a person who can
+    log in could have removed it.
+
     `done` counts the released objects plus the removed owner attributes, except for invitations,
     which `withdrawn` counts. In a dry run, both count what would change. `failed` counts failures.
     """
@@ -161,7 +166,9 @@ class Release:
         dry_run: bool = False,
         only: tuple[Kind, str] | None = None,
         complain: Say | None = None,
+        is_operator_running: bool = False,
     ) -> None:
+        self._is_operator_running = is_operator_running
         self.done = self.failed = self.withdrawn = 0
         self.is_unfinished = False
         self._only = only
@@ -219,6 +226,13 @@ class Release:
     ) -> None:
         label = f"{label_of(target)} in lldap"
         if state := recycle_state(target):
+            has_password = isinstance(target, User) and not is_password_revoked(target)
+            if has_password and self._is_operator_running:
+                self._say(
+                    f"{describe_recycled(target, state)} stays in the recycle bin, so its deletion "
+                    "goes on. To keep the account, release it while the operator is scaled to 0"
+                )
+                return
             locked = f" and stays locked out as {label_of(target)}" if state.is_locked_out else ""
             label = f"{describe_recycled(target, state)} (it leaves the recycle bin{locked})"
         try:

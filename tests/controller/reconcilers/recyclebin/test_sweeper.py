@@ -228,6 +228,16 @@ def test_release_command_takes_entries_out_of_recycle_bin_and_deletes_nothing(be
     assert is_untouched(bed)
 
 
+def test_release_command_says_that_running_operator_keeps_account_in_recycle_bin(bed):
+    said = []
+    release = Release(bed.admin, "default", "team-a", said.append, is_operator_running=True)
+    release.remove_owner_attributes(bed.operator.directory.client, bed.operator.settings)
+    bed.run(30, step=15)
+    assert said[0].startswith("user dana stays in the recycle bin")
+    assert "(it leaves the recycle bin)" in said[1]
+    assert (count_in_bin(bed), release.done) == (1, 1)
+
+
 def test_purge_deletes_only_named_recycle_bin_entry_immediately(bed):
     bed.user("wiki", **generate("wiki"))
     bed.user("bob")
