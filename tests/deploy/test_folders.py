@@ -87,9 +87,7 @@ def test_kustomization_snippets_of_install_page_build_when_combined(tmp_path, ot
     whole = {}
     for block in blocks(DOCS / "run/install-options.md"):
         is_whole = block.file.endswith("kustomization.yaml") and other_setup not in block.text
-        # test_production.py builds the snippet with `literals`.
-        is_snippet = "of the kustomization" in block.not_run and "literals:" not in block.text
-        is_part = is_whole or is_snippet
+        is_part = is_whole or "of the kustomization" in block.not_run
         if block.language == "yaml" and is_part:
             snippet = yaml.safe_load(block.text.replace("../deploy", "DEPLOY"))
             # The page says to add a component to the existing list.

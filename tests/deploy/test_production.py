@@ -12,12 +12,11 @@ from tests.support.cluster import documents
 from tests.support.docpages import blocks
 from tests.support.fastyaml import parse_manifests
 from tests.support.helm import render
-from tests.support.kustomize import DEPLOY, build, one, overlay
+from tests.support.kustomize import DEPLOY, one, overlay
 
 PRINTED = SAFEGUARDS | {"LLDAP_ADOPTION": PRODUCTION_SETTINGS["LLDAP_ADOPTION"]}
-KUSTOMIZE_SETTINGS, HELM_SETTINGS = (
-    yaml.safe_load(block.text) for block in blocks(OPTIONS) if "RECYCLE_BIN" in block.text
-)
+LITERALS, VALUES = (block.text for block in blocks(OPTIONS) if "RECYCLE_BIN" in block.text)
+KUSTOMIZATION, HELM_VALUES = (e.text for e in blocks(OPTIONS) if e.file and "ADOPTION" in e.text)
 MANIFEST = DEPLOY / "install.yaml"
 
 
@@ -31,15 +30,16 @@ def test_commented_block_has_the_printed_safeguards_with_the_values_for_one_admi
     assert added.items() <= settings_of(documents(DEPLOY / "install-one-admin.yaml")).items()
 
 
-def test_printed_literals_give_kustomize_the_settings_of_the_raw_manifest(tmp_path):
-    generator = {"name": "lldap-operator-config", "namespace": "lldap-operator"}
-    generator |= {"behavior": "merge", **KUSTOMIZE_SETTINGS}
-    text = yaml.safe_dump({"resources": ["DEPLOY/operator"], "configMapGenerator": [generator]})
-    assert settings_of(overlay(tmp_path, text)) == settings_of(build("operator")) | PRINTED
+def test_printed_literals_give_kustomize_the_settings_of_the_raw_manifest(tmp_path_factory):
+    text = KUSTOMIZATION.replace("../deploy", "DEPLOY")
+    before = settings_of(overlay(tmp_path_factory.mktemp("before"), text))
+    after = settings_of(overlay(tmp_path_factory.mktemp("after"), text + LITERALS))
+    assert after == before | PRINTED
 
 
 def test_printed_values_give_helm_the_settings_of_the_raw_manifest():
-    assert settings_of(render(**HELM_SETTINGS)) == settings_of(render()) | PRINTED
+    before = settings_of(render(**yaml.safe_load(HELM_VALUES)))
+    assert settings_of(render(**yaml.safe_load(HELM_VALUES + VALUES))) == before | PRINTED
 
 
 @pytest.mark.slow

@@ -101,6 +101,25 @@ def test_upgrade_page_copies_settings_of_the_manifest_into_the_users_config_map(
     assert own.stdout == shipped.stdout
 
 
+def test_upgrade_keeps_printed_patch_for_private_ca_and_repeated_edit_of_memory(plane, tmp_path):
+    page = DOCS / "run/install-options.md"
+    mount, edit = (e.text for e in blocks(page) if "=ca.crt" in e.text or "1Gi" in e.text)
+    (tmp_path / "ca.crt").write_text("a certificate")
+    # No Pod runs here, so the rollout would never end.
+    run_in_shell(plane, mount.partition("kubectl -n lldap-operator rollout")[0], tmp_path)
+    upgrade = f"cp {DEPLOY}/install.yaml .\n{edit.strip()} '{SKIP_BINDINGS}'"
+    run_in_shell(plane, upgrade, tmp_path)
+    spec = json.loads(plane.kubectl(f"-n={HOME}", "get", f"deploy/{HOME}", "-o=json").stdout)[
+        "spec"
+    ]
+    pod = spec["template"]["spec"]
+    (container,) = pod["containers"]
+    assert (spec["replicas"], container["resources"]["limits"]) == (3, {"memory": "1Gi"})
+    assert {"name": "LLDAP_CA_FILE", "value": "/etc/lldap-operator-ca/ca.crt"} in container["env"]
+    for found in (container["volumeMounts"], pod["volumes"]):
+        assert {each["name"] for each in found} == {"ca", "credentials", "tmp"}
+
+
 def test_doctor_in_pod_reports_role_binding_in_namespace_that_is_no_longer_watched(plane):
     plane.kubectl(*APPLY, "--namespace=default", WATCHED)
     found = findings_in_pod(plane, UNWATCHED)

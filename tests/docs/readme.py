@@ -45,5 +45,8 @@ def follow_production_page(reader):
 def restrict_namespaces(reader, folder):
     """Follow "Some namespaces only". The namespaces people, team-a and team-b must exist."""
     (lines,) = (block.text for block in blocks(OPTIONS) if "WATCH_NAMESPACES:" in block.text)
-    edit_settings(folder, **yaml.safe_load(lines)["data"])
+    file = folder / SETTINGS_FILE
+    before = yaml.safe_load(file.read_text())["data"]
+    file.write_text(file.read_text() + lines)
+    assert yaml.safe_load(file.read_text())["data"] == before | yaml.safe_load(lines)
     reader.go(OPTIONS, start="## Some namespaces only", stop="### With Kustomize or Helm")

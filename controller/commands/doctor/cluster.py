@@ -10,6 +10,7 @@ from controller.api.schema import custom_resource_definition
 from controller.commands.cluster.connections import is_forbidden
 from controller.commands.cluster.permissions import is_allowed, needed, needed_for_generated_secrets
 from controller.commands.doctor.findings import DoctorFindings
+from controller.commands.doctor.namespaces import check_watched_namespaces
 from controller.commands.doctor.objects import ObjectChecks
 from controller.commands.doctor.rights import RightsChecks
 from controller.commands.servers import Servers
@@ -42,6 +43,9 @@ class ClusterChecks:
         self._rest = servers.rest
         self._directory = directory
         self._findings = findings
+        # The later checks skip the watched namespaces that the operator may not list, because one
+        # finding already covers each of them.
+        self._unlisted: frozenset[str] = frozenset()
 
     def run(self) -> None:
         """Check the connection to the API server, and then run the other checks of the cluster.
@@ -67,7 +71,7 @@ class ClusterChecks:
             "limit on Secrets": rights.check_limit_on_secrets,
             "rights in unwatched namespaces": rights.check_unwatched_namespaces,
             f"namespace {self._config.lldap_virtual_group_namespace}": self._namespace,
-            "objects": ObjectChecks(self._servers, self._directory, self._findings).run,
+            "objects": self._objects,
         }
         for subject, check in checks.items():
             try:
@@ -123,6 +127,8 @@ class ClusterChecks:
 
     def _namespace(self, subject: str) -> None:
         name = self._config.lldap_virtual_group_namespace
+        if name in self._unlisted:
+            return
         # Skip this check if the API server refuses the request. For example, the operator's
         # service account may read only a few Namespaces, such as its own.
         with suppress(StatusError):
@@ -130,21 +136,26 @@ class ClusterChecks:
                 fix = f"run `kubectl create namespace {name}`, then plan and apply your files"
                 self._findings.attention(subject, "it is for the built-in groups, and is gone", fix)
 
+    def _objects(self, subject: str) -> None:
+        ObjectChecks(self._servers, self._directory, self._findings, self._unlisted).run(subject)
+
     def _permissions(self, subject: str) -> None:
+        self._unlisted = check_watched_namespaces(self._servers, self._findings)
         config = self._config
         operator = self._servers.operator
         permissions = [*needed(config), *needed_for_generated_secrets(config, self._rest, operator)]
         missing = [
             permission
             for permission in permissions
-            if not is_allowed(self._rest, permission, operator)
+            if permission.namespace not in self._unlisted
+            and not is_allowed(self._rest, permission, operator)
         ]
         for permission in missing:
             purpose = ", which deletions need" if permission.for_deletions else ""
             self._findings.wrong(
                 subject, f"may not {permission}{purpose}", permission.remedy(operator)
             )
-        if not missing:
+        if not missing and not self._unlisted:
             self._findings.ok(subject, f"all {len(permissions)} that are needed")
 
 

@@ -1,6 +1,7 @@
 """Lists the objects, checks that the operator can serve them, and compares them with lldap."""
 
 from collections import defaultdict
+from dataclasses import replace
 from http import HTTPStatus
 
 from controller.access.formergroups import is_former_object
@@ -45,11 +46,18 @@ class ObjectChecks:
     """Reads the conditions of the objects, and compares the objects with lldap.
 
     `directory` is a snapshot of lldap's accounts and groups, or None if lldap could not be read.
+    `unlisted` are the watched namespaces that the operator may not list. They are checked as if
+    they were not watched, so that their accounts and groups do not seem to have lost their objects.
     """
 
     def __init__(
-        self, servers: Servers, directory: Directory | None, findings: DoctorFindings
+        self,
+        servers: Servers,
+        directory: Directory | None,
+        findings: DoctorFindings,
+        unlisted: frozenset[str] = frozenset(),
     ) -> None:
+        self._unlisted = unlisted
         self._servers = servers
         self._rest = servers.rest
         self._directory = directory
@@ -57,16 +65,18 @@ class ObjectChecks:
 
     def run(self, subject: str) -> None:
         """List the objects and run all checks on them. Raises ApiFailure if listing fails."""
-        settings = self._servers.settings
+        configured = self._servers.settings
+        watched = configured.namespaces
+        settings = replace(configured, namespaces=watched and watched - self._unlisted)
         try:
             objects = list(listed(self._rest, None))
         except StatusError as error:
             if settings.namespaces is None or error.code != HTTPStatus.FORBIDDEN:
                 raise
-            self._unwatched_owners(settings)
+            self._unwatched_owners(configured)
             objects = [each for name in settings.namespaces for each in listed(self._rest, name)]
         else:
-            self._finalizers(objects, settings)
+            self._finalizers(objects, configured)
         self._unserved(subject, objects)
         served = [
             each
@@ -86,7 +96,7 @@ class ObjectChecks:
             if not each.spec.get("disabled") and (found := describe_undeliverable(each.spec)):
                 self._findings.attention(f"{each.kind} {each.key}", found)
         lockouts.check_unserved_lock_outs(
-            [each for _, each in objects], settings, now, self._findings
+            [each for _, each in objects], configured, now, self._findings
         )
         lockouts.note_expiries(served, now, self._findings)
         conditions.check_conditions(served, settings, self._findings)

@@ -124,8 +124,9 @@ class RightsChecks:
         if binding not in _SHIPPED_CLUSTER_BINDINGS or self._account != _SHIPPED_ACCOUNT:
             return f"replace that grant with a RoleBinding in each watched namespace: see {_PAGE}"
         return (
-            f"in a checkout of this release, run {restrict_command(self._watched)}. "
-            "With Kustomize, also use the base deploy/operator-namespaced"
+            "if Argo CD or Flux applies the operator, use the base deploy/operator-namespaced or "
+            f"the chart's watchNamespaces in Git: see {_PAGE}. Otherwise, in a checkout of this "
+            f"release, run {restrict_command(self._watched)}. With Kustomize, also use that base"
         )
 
 

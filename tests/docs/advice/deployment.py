@@ -11,6 +11,7 @@ from contextlib import ExitStack, contextmanager
 import yaml
 
 from controller.api import KINDS
+from controller.api.commands import restrict_command
 from controller.commands.servers import Servers
 from sandbox.lldap.http import LldapServer
 from tests.docs.advice.steps import allow_secrets
@@ -95,23 +96,42 @@ def paste_setting(admin):
     assert admin.api.call("PATCH", path, {"data": {name: value}}, content_type=MERGE).ok
 
 
-def watch_only_people(admin):
-    """Set WATCH_NAMESPACES. After the test, remove it and lift any restriction of the bindings."""
-    path = f"/api/v1/namespaces/{HOME}/configmaps/{HOME}-config"
-
-    def watch(namespaces):
+def watch(namespaces):
+    def step(admin):
+        path = f"/api/v1/namespaces/{HOME}/configmaps/{HOME}-config"
         body = {"data": {"WATCH_NAMESPACES": namespaces}}
         assert admin.api.call("PATCH", path, body, content_type=MERGE).ok
 
+    return step
+
+
+def watch_only_people(admin):
+    """Set WATCH_NAMESPACES. After the test, remove it and lift any restriction of the bindings."""
+
     def lift():
-        watch(None)
+        watch(None)(admin)
         admin.type("kubectl delete -f deploy/some-namespaces.yaml")
         bind = "kubectl apply --server-side -f deploy/operator/clusterrolebinding.yaml"
         wait_until(lambda: admin.type(bind)[0] == 0, "the restriction is lifted")
 
     admin.type("kubectl create namespace people")
-    watch("people")
+    watch("people")(admin)
     admin.undo.callback(lift)
+
+
+def watch_without_permissions(namespace):
+    """Restrict the operator to `people`, and then add `namespace` to WATCH_NAMESPACES."""
+
+    def step(admin):
+        watch_only_people(admin)
+        admin.type(restrict_command(["people"]).strip("`"))
+        watch(f"people,{namespace}")(admin)
+
+    return step
+
+
+def create_namespace(name):
+    return lambda admin: admin.type(f"kubectl create namespace {name}")
 
 
 def may_create_secrets(admin):

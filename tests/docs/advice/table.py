@@ -460,6 +460,14 @@ REPAIRS_OF_THE_DEPLOYMENT = [
         first=[deployment.paste_setting]),
     Row("doctor/rights _how_to_withdraw restrict", [deployment.watch_only_people], doctor,
         "lets the operator get secrets in all namespaces", shows("some-namespaces")),
+    Row("doctor/namespaces _how_to_grant apply",
+        [deployment.create_namespace("new"), deployment.watch_without_permissions("new")], doctor,
+        "may not list its objects", shows("lldap-operator-watches")),
+    # These are the parts of one command. tests/deploy runs it for a Terminating namespace.
+    *(Row(f"doctor/namespaces _how_to_finish {verb}",
+          [deployment.watch_without_permissions("gone")], doctor, "may not list its objects",
+          shows("finishes-gone. deleted"), then=[deployment.watch("people")])
+      for verb in ("create", "wait", "delete")),
     Row("api/passwordsecret module apply",
         [deployment.remove_secrets_permission, forbid_secrets, FAY], status("fay"),
         "lack the permission", is_ready("fay"), ["fay"], then=[deployment.copy_secrets_permission]),
@@ -470,6 +478,9 @@ REPAIRS_OF_THE_DEPLOYMENT = [
 ]
 
 READS_OF_THE_DEPLOYMENT = [
+    Row("doctor/namespaces check_watched_namespaces get",
+        [deployment.watch_without_permissions("gone")], doctor, "may not list its objects",
+        shows("NotFound"), code=1),
     Row("doctor/deployment check_deployment get", [deployment.replicas(1, 0)], doctor,
         "no Pod that is ready", shows("lldap-operator-0 .*Pending")),
     Row("doctor/deployment check_deployment logs", [deployment.replicas(1, 0)], doctor,

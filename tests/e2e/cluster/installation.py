@@ -20,6 +20,7 @@ LDAP_URL, BASE_DN = "ldap://lldap.lldap.svc:3890", "dc=example,dc=org"
 DELETE_KINDS, DELETE_OPERATOR, DELETE_ROLES, FREE_OBJECTS = (
     block.text.strip() for block in blocks(DOCS / "run/uninstall.md") if block.language == "sh"
 )
+FREE_ALL_OBJECTS = FREE_OBJECTS.replace("--namespace=team-a", "--all-namespaces")
 
 
 def check_doctor(said):
@@ -36,10 +37,16 @@ def check_doctor(said):
     return "doctor finds no fault"
 
 
-def install_lldap(place, admin_password):
-    """Install the sample lldap with this password for `admin`, and wait until it runs."""
+def install_lldap(place, admin_password, limits=""):
+    """Install the sample lldap with this password for `admin`, and wait until it runs.
+
+    `limits` replaces the resource limits of lldap's container, as in "cpu=1,memory=1Gi".
+    """
     place.apply("-k", "deploy/lldap")
     server = Installation(place, "lldap", "lldap")
+    if limits:
+        # No container starts before the Secret exists, so lldap never runs without these limits.
+        server.kubectl("set", "resources", server.deployment, f"--limits={limits}")
     keys = ("jwt-secret", "key-seed", "postgres-password")
     server.create_secret("admin-password", admin_password, *keys)
     server.wait_rolled_out()
@@ -168,7 +175,7 @@ class Installation:
         self._place.shell(DELETE_ROLES)
         self._place.shell(f"{DELETE_KINDS} --wait=false", check=False)
         # A CRD without objects is already deleted, so the script's `kubectl get` may fail for it.
-        self._place.shell(FREE_OBJECTS, check=False)
+        self._place.shell(FREE_ALL_OBJECTS, check=False)
         wait(lambda: not self.cluster_objects(), f"an end of {self.cluster_objects()}")
 
     def cluster_objects(self):
