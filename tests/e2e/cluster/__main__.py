@@ -6,9 +6,12 @@ lldap-operator: the current VERSION, the commit of each earlier release, and `ld
 that contains ldapsearch). The test needs pipx, and with CLUSTER also docker-registry and skopeo.
 
 ONLY=readme runs only the README's route, from install.yaml to a login and a failover. ONLY=teams,
-ONLY=protections and ONLY=recovery run only the steps of the module with that name. These parts need
-no pipx, docker-registry or skopeo. They need the image tag VERSION, and protections.py also needs
-the tag of 0.9.0.
+ONLY=protections, ONLY=recovery and ONLY=small run only the steps of the module with that name.
+These parts need no pipx, docker-registry or skopeo. They need the image tag VERSION, and
+protections.py also needs the tag of 0.9.0.
+
+STEPS=WORD,WORD runs only the steps whose name contains one of the words. Name the steps that they
+build on too, because every run begins with an empty cluster.
 """
 
 import os
@@ -42,13 +45,14 @@ from tests.e2e.cluster.population import (
 )
 from tests.e2e.cluster.protections import WATCHED_TEAMS, ProtectionSteps
 from tests.e2e.cluster.recovery import Recoveries
+from tests.e2e.cluster.small import SmallSteps
 from tests.e2e.cluster.start import FirstSteps
 from tests.e2e.cluster.teams import TEAMS, TeamSteps
 from tests.support.docpages import DOCS, blocks
 
 FIRST_RELEASE, SECOND_RELEASE = FIRST_COMMIT, COMMITS["0.1.0"]
 THIRD_RELEASE, LAST_RELEASE = COMMITS["0.2.0"], COMMITS[LAST_VERSION]
-PARTS = ("readme", "teams", "protections", "recovery")
+PARTS = ("readme", "teams", "protections", "recovery", "small")
 SHARED = "security"
 NAMESPACES = (NAME, SHARED, PEOPLE, APPS, TEAM, "auth", "lldap", *TEAMS, *WATCHED_TEAMS)
 AUTHELIA, DEPLOYMENT = (
@@ -448,12 +452,14 @@ def main():
         "teams": test.teams.steps(),
         "protections": test.protections.steps(),
         "recovery": Recoveries(place).steps(),
+        "small": SmallSteps(place).steps(),
     }
     all_steps = [
         *parts["readme"],
         *parts["teams"],
         *parts["protections"],
         *parts["recovery"],
+        *parts["small"],
         ("quick start", test.first_steps.quick_start),
         ("three installers", test.first_steps.installers),
         ("start page and rebuild", test.first_steps.start_page),
@@ -488,7 +494,11 @@ def main():
         ("helm, second instance", test.helm_second_instance),
         ("helm uninstall", test.helm_uninstall),
     ]
-    for name, step in [("make release", test.start), *parts.get(only, all_steps)]:
+    words = os.environ.get("STEPS", "").split(",")
+    chosen = [each for each in parts.get(only, all_steps) if any(word in each[0] for word in words)]
+    if not chosen:
+        sys.exit(f"STEPS={','.join(words)} matches no step")
+    for name, step in [("make release", test.start), *chosen]:
         rows.append(row(name, step))
         if rows[-1][1].startswith("FAILED"):
             break

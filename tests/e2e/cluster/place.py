@@ -232,9 +232,12 @@ class Lldap:
         answer = requests.post(f"{url}/auth/simple/login", json=body, timeout=30)
         return str(answer.json()["token"]) if answer.ok else ""
 
+    def _admins_token(self, url):
+        return self._token(url, self._admin, self._password)
+
     def _graphql(self, query, variables=None):
         with self._place.forwarded("lldap", "service/lldap", 17170) as url:
-            headers = {"authorization": f"Bearer {self._token(url, self._admin, self._password)}"}
+            headers = {"authorization": f"Bearer {self._admins_token(url)}"}
             answer = requests.post(
                 f"{url}/api/graphql",
                 json={"query": query, "variables": variables},

@@ -2,8 +2,8 @@
 
 A platform engineer follows the README and "Before production" as printed, adds generated passwords,
 restricts the operator to three namespaces, and upgrades it. The same protections are checked after
-each of those steps. A last step upgrades an installation of 0.9.0, whose settings are in an edited
-copy of install.yaml.
+each of those steps. Before the upgrade, a team deletes its watched namespace. A last step upgrades
+an installation of 0.9.0, whose settings are in an edited copy of install.yaml.
 
 The first step needs an empty cluster, and the last step empties the cluster again.
 """
@@ -14,9 +14,12 @@ import tempfile
 import time
 from pathlib import Path
 
+import yaml
+
 from controller.api.names import OWNER_ATTRIBUTE, RECYCLE_BIN_ATTRIBUTE
 from tests.compat.released.commits import COMMITS
 from tests.docs.readme import (
+    APPLY_SETTINGS,
     PASSWORD,
     SAFEGUARDS,
     SETTINGS,
@@ -30,7 +33,7 @@ from tests.docs.readme import (
 from tests.docs.sections import MAINTENANCE
 from tests.e2e.cluster.installation import IMAGE, NAME, Installation, install_lldap
 from tests.e2e.cluster.place import Lldap, wait
-from tests.e2e.cluster.population import Population, group, person, program
+from tests.e2e.cluster.population import Population, group, person, program, user
 from tests.e2e.cluster.reader import Reader
 from tests.e2e.cluster.start import POLL_SECONDS, password_of
 from tests.e2e.cluster.teams import Team, account
@@ -39,6 +42,7 @@ from tests.support.docpages import DOCS, blocks
 WATCHED_TEAMS = ("team-a", "team-b")
 EDITED_RELEASE = COMMITS["0.9.0"]
 AS_OPERATOR = f"--as=system:serviceaccount:{NAME}:{NAME}"
+DOCTOR = f"kubectl -n {NAME} exec deployment/{NAME} -- {NAME} doctor"
 SKIP_BINDINGS = "-l '!lldap-operator.lukidoescode.com/all-namespaces'"
 
 
@@ -74,6 +78,7 @@ class ProtectionSteps:
             ("protected: maintenance", self.maintenance),
             ("protected: passwords", self.generated_passwords),
             ("protected: restricted", self.restricted),
+            ("namespace deleted", self.deleted_namespace),
             ("protected: upgraded", self.upgraded),
             ("edited install.yaml", self.edited_manifest),
         ]
@@ -120,6 +125,36 @@ class ProtectionSteps:
         self._check_restriction()
         self._check_generated_password("restricted")
         return self._check_protections("restricted")
+
+    def deleted_namespace(self):
+        """Delete a watched namespace, roll the operator out, and follow the advice of `doctor`."""
+        lost = WATCHED_TEAMS[1]
+        self._people.declare(program("lost", lost, groups=[]), *person("lee"))
+        # The namespace controller deletes the kinds in random order. This is the order that hangs.
+        self._place.kubectl("delete", "-n", lost, "-f", "deploy/watched-namespace.yaml")
+        self._place.kubectl("delete", "namespace", lost, "--wait=false")
+        started = time.monotonic()
+        self._operator.kubectl("rollout", "restart", self._operator.deployment)
+        self._operator.wait_rolled_out()
+        taken = time.monotonic() - started
+        assert self._lldap.login("lee", "password of lee"), "lee cannot log in"
+        self._place.apply("-f", "-", text=yaml.safe_dump(user("lee", disabled=True)))
+        wait(lambda: not self._lldap.login("lee", "password of lee"), "a lock-out", pause=2.0)
+        assert self._place.get("namespace", lost)["status"]["phase"] == "Terminating"
+
+        said = self._reader.type(DOCTOR, 1)
+        assert re.findall("(?m)^WRONG +(.*?):", said) == [f"namespace {lost}"], said
+        self._reader.type(re.search("If it is Terminating, .*?`(.*?)`", said)[1])
+        left = self._place.kubectl("get", "namespaces,clusterrolebindings", "-o", "name")
+        assert lost not in left, left
+        assert RECYCLE_BIN_ATTRIBUTE in self._lldap.entries()["lost"]
+        assert "Once it is gone, remove it from WATCH_NAMESPACES" in said, said
+        edit_settings(self._reader.folder, WATCH_NAMESPACES=f"{NAME},people,{self._team.name}")
+        self._reader.type(APPLY_SETTINGS)
+        self._operator.wait_rolled_out()
+        self._reader.type(f"{DOCTOR} --strict")
+        self._check_restriction()
+        return f"rolled out in {taken:.0f} s; a lock-out; doctor's advice ends the namespace"
 
     def upgraded(self):
         """Apply the manifests again, at first without the selector for a restricted operator."""
@@ -238,7 +273,8 @@ class ProtectionSteps:
 
     def _empty_cluster(self):
         self._operator.uninstall_backwards()
-        self._place.kubectl("delete", "namespace", NAME, "people", "lldap", *WATCHED_TEAMS)
+        names = (NAME, "people", "lldap", *WATCHED_TEAMS)
+        self._place.kubectl("delete", "--ignore-not-found", "namespace", *names)
         self._place.free_volume()
 
 
