@@ -1,13 +1,14 @@
 """Reads many users from lldap in small requests, one after another.
 
 lldap serves all its clients in one thread, so a long request makes every login wait. It has no
-pagination, and returns either all attributes of a user, including photos, or none. A small
-directory is read in one request. Any other directory is read in these steps:
+pagination, and returns either all attributes of a user, including photos, or none. A directory that
+is known to be small is read in one request. Any other directory is read in these steps:
 
 1. Read the known accounts by id, about 100 in each request.
 2. Search for the ids of the other accounts (see `lldap.search`), and read those in the same way.
 3. Read the groups and the schema. They come last, so that the list of groups is not older than any
    account's memberships. No other query shows a new group that has no members.
+   This list cannot be split, although lldap loads every membership for it.
 
 The result is no snapshot. But each account comes whole, with its groups, from a single response,
 and a known account is missing only if lldap did not find its id. If a request fails, the whole
@@ -15,13 +16,15 @@ read fails.
 
 The size of each account is remembered, so that the next read can put fewer accounts with photos
 into a request. lldap loads the photos of all users in a list, even if the query selects only ids.
+Only a response that is too large makes a read go on with smaller requests. Any other error ends the
+read, so that an lldap that is only slow gets no extra work.
 
 A race in lldap can drop attributes from a list (see `lldap.lists`). This module reads the entries
 that may be affected again.
 """
 
 import threading
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import replace
 from functools import partial
@@ -70,7 +73,8 @@ _PAGE = 100
 _SMALLEST_PAGE = 10
 # The groups are listed again at most this often, to get two consecutive lists that agree.
 _GROUP_LISTS = 5
-# The most accounts that the first read requests at once without knowing the size of their photos.
+# Accounts of unknown size are read in growing batches. A directory with at most this many accounts
+# saves those requests, and tries them at once.
 _UNSIZED_USERS = 50
 # A pessimistic estimate of how fast lldap loads photos from its database.
 _SLOWEST_BYTES_A_SECOND = 10 * 2**20
@@ -97,8 +101,11 @@ class BulkReader:
         self._states = AccountStateReader(session)
         # The page size needs no lock either, because a stale value only affects performance.
         self._page = _PAGE
+        # Whether the first read must assume a large directory, because lldap cannot count accounts.
         self._ids_first = ids_first
-        self._was_cut_off = False
+        # Whether a request may have failed because of photos that `_sizes` does not know yet. Until
+        # a read succeeds, all accounts are then read in growing batches.
+        self._distrusts_sizes = False
         self.list_seconds = 0.0
         """The estimated seconds that lldap needs to load the photos of all users.
 
@@ -127,14 +134,13 @@ class BulkReader:
         If `cached` is given, an account with a photo may be taken from that cache, unless a query
         without attributes shows that the account has changed.
         """
-        known = known | self._ids
-        if self._ids_first and not self._ids:
-            data, users = self._read_first(known)
-        elif self._was_cut_off:
-            data, users = self._read_in_steps(self._list_in_growing_batches(sorted(known)))
-        else:
-            with_photos = list(self._refreshed(self.photo_sizes(), cached)) if cached else []
-            data, users = self._read_again(known, with_photos)
+        try:
+            users = list(self._refreshed(self.photo_sizes(), cached)) if cached else []
+            unread = (known | self._ids) - {user.id for user, _ in users}
+            data, users = self._read_at_once(users, unread) or self._read_in_steps(users, unread)
+        except Unavailable as error:
+            self._distrusts_sizes |= _may_be_from_photos(error)
+            raise
         # Remove duplicates. MariaDB ignores accents, so the pages for the ids jose and josé can
         # both return the same user.
         users = list({listed[0].id: listed for listed in users}.values())
@@ -144,10 +150,42 @@ class BulkReader:
         total = sum(sizes.values())
         self.list_seconds = min(total / _SLOWEST_BYTES_A_SECOND, documents.DIRECTORY_SECONDS)
         self._ids = frozenset(user.id for user, _ in users)
-        self._was_cut_off = False
+        self._ids_first = False
+        self._distrusts_sizes = False
         self._page = _page_size(users)
         data["groups"] = self._complete_groups(data)
         return understood("directory", lambda raw: responses.directory(raw, users), data)
+
+    def _read_at_once(self, read: list[ListedUser], unread: set[str]) -> _Listed | None:
+        """Complete the accounts in `read` with one request for all others, groups and the schema.
+
+        Return None if the directory is too large for one request, or may be.
+        """
+        is_small = len(read) + len(unread) <= SMALL_DIRECTORY
+        fits = sum(self._sizes.get(user_id, 0) for user_id in unread) <= BATCH_BYTES
+        if self._ids_first or self._distrusts_sizes or not (is_small and fits):
+            return None
+        lists = {"rest": all_but(sorted(user.id for user, _ in read))}
+        try:
+            data, rest = self._request(lists, len(unread), users_alone=False)
+        except AnswerTooLarge:
+            self._distrusts_sizes = True
+            return None
+        return data, read + rest
+
+    def _read_in_steps(self, read: list[ListedUser], unread: set[str]) -> _Listed:
+        """Complete the accounts in `read` in the three steps that the module's docstring lists."""
+        groups = self._custom_groups() if self._ids_first else []
+        sized = set() if self._distrusts_sizes else unread & self._ids
+        users = [*read, *self.users(sorted(sized))]
+        users += self._unsized_users(sorted(unread - sized), beside=len(users))
+        found = search(self._states.matching, users, groups)
+        users += self._unsized_users(found, beside=len(users))
+        return self._groups_and_schema(), users
+
+    def _custom_groups(self) -> list[int]:
+        groups = understood("directory", responses.listed_groups, self._groups_and_schema())
+        return [each.id for each in groups if group_key(each.display_name) not in BUILT_IN_GROUPS]
 
     def users_with_dates(self, ids: set[str], cached: Cached | None) -> Iterator[ListedUser]:
         """List the users in `ids`, each with the current date of its last password change.
@@ -201,70 +239,14 @@ class BulkReader:
             groups = again
         raise BadAnswer("directory: the groups changed each time that lldap listed them")
 
-    def _read_first(self, known: set[str]) -> _Listed:
-        """Read a directory of unknown size, whose accounts may all be unknown and have photos.
-
-        lldap cannot count accounts, and any one group may have thousands of members. So the search
-        for unknown accounts goes through all groups that are not built in, even if the directory
-        turns out to be small. That search misses an account that changes its groups meanwhile. Both
-        `_read_together` and `_read_in_steps` end by asking for all other accounts, and find it.
-        """
-        groups = understood("directory", responses.listed_groups, self._groups_and_schema())
-        custom = [each.id for each in groups if group_key(each.display_name) not in BUILT_IN_GROUPS]
-        # A few known accounts are excluded from the search by id, and are read later with the rest.
-        # Many known accounts are read first, because the search excludes them by their groups.
-        skipped = sorted(known) if len(known) <= _UNSIZED_USERS else []
-        users = list(self._list_in_growing_batches(sorted(known.difference(skipped))))
-        unread = skipped + search(self._states.matching, users, groups=custom, skipped=skipped)
-        is_small = len(users) + len(unread) <= _UNSIZED_USERS
-        if is_small and not self._was_cut_off and (found := self._read_together(known, users)):
-            return found
-        return self._read_in_steps([*users, *self._list_in_growing_batches(unread)])
-
-    def _read_again(self, known: set[str], read: list[ListedUser]) -> _Listed:
-        """Read a directory whose accounts are mostly known. The accounts in `read` are skipped."""
-        unread = known - {user.id for user, _ in read}
-        if len(known) > SMALL_DIRECTORY:
-            return self._read_in_steps([*read, *self.users(sorted(unread))])
-        sizes = {user: size for user, size in self._sizes.copy().items() if user in unread}
-        if sum(sizes.values()) > BATCH_BYTES:
-            read = [*read, *self.users(sorted(sizes))]
-            unread -= sizes.keys()
-        found = self._read_together(unread, read)
-        return found or self._read_in_steps([*read, *self._list_in_growing_batches(sorted(unread))])
-
-    def _read_together(self, expected: Collection[str], read: list[ListedUser]) -> _Listed | None:
-        """Read the groups, the schema and all accounts that are not in `read` with one request.
-
-        Return None if the request was too large for the size limit or for lldap's database.
-        """
-        lists = {"rest": all_but(sorted(user.id for user, _ in read))}
-        try:
-            data, rest = self._list(lists, len(expected), users_alone=False)
-        except Unavailable as error:
-            is_too_much = _is_too_much(error)
-            # A broken connection may mean that lldap ran out of memory. In that case too, the next
-            # read uses smaller requests.
-            self._was_cut_off = is_too_much or type(error) is OutcomeUnknown
-            if is_too_much:
-                return None
-            raise
-        return data, read + rest
-
-    def _read_in_steps(self, known: Iterable[ListedUser]) -> _Listed:
-        """Complete the `known` accounts with all other accounts, the groups and the schema."""
-        users = list(known)
-        users += self._list_in_growing_batches(search(self._states.matching, users))
-        return self._groups_and_schema(), users
-
     def _groups_and_schema(self) -> dict[str, Any]:
-        return self._list({}, None, users_alone=False)[0]
+        return self._request({}, None, users_alone=False)[0]
 
     def users(self, ids: Iterable[str]) -> Iterator[ListedUser]:
         """Read the users with these ids in batches. Ids that do not exist in lldap are skipped."""
         for batch in self._batches(ids, USERS_TOGETHER):
-            found = self._list_if_small(batch)
-            yield from self._list_in_growing_batches(batch) if found is None else found
+            found = self._request_batch(batch)
+            yield from self._users_in_growing_batches(batch) if found is None else found
 
     def _batches(self, ids: Iterable[str], most: int) -> Iterator[list[str]]:
         batch: list[str] = []
@@ -280,8 +262,14 @@ class BulkReader:
         if batch:
             yield batch
 
-    def _list_in_growing_batches(self, ids: Sequence[str]) -> Iterator[ListedUser]:
-        """Read users of unknown size, starting with one user and at most doubling each batch.
+    def _unsized_users(self, ids: Sequence[str], *, beside: int) -> Iterator[ListedUser]:
+        """Read users of unknown size. `beside` is the number of accounts that were read before."""
+        if beside + len(ids) <= _UNSIZED_USERS and not self._distrusts_sizes:
+            return self.users(ids)
+        return self._users_in_growing_batches(ids)
+
+    def _users_in_growing_batches(self, ids: Sequence[str]) -> Iterator[ListedUser]:
+        """Read these users, starting with one user and at most doubling each batch.
 
         Starting with a large batch and halving it after each oversized response would make lldap
         encode the same photos many times.
@@ -289,7 +277,7 @@ class BulkReader:
         done = 0
         count = 1
         while batch := ids[done : done + count]:
-            found = self._list_if_small(batch)
+            found = self._request_batch(batch)
             if found is None:
                 count = 1
                 continue
@@ -299,7 +287,7 @@ class BulkReader:
             fitting = count * BATCH_BYTES // max(size, 1)
             count = max(1, min(fitting, 2 * count, USERS_TOGETHER))
 
-    def _list_if_small(self, ids: Sequence[str]) -> list[ListedUser] | None:
+    def _request_batch(self, ids: Sequence[str]) -> list[ListedUser] | None:
         """Read the users with these ids, or return None if they do not fit into one request.
 
         A request for a single user cannot be split, so it raises instead of returning None.
@@ -307,18 +295,16 @@ class BulkReader:
         is_single = len(ids) == 1
         pages = _pages(ids, self._page)
         try:
-            return self._list(pages, None if is_single else len(ids), users_alone=True)[1]
-        except Unavailable as error:
-            if not is_single and _is_too_much(error):
+            return self._request(pages, None if is_single else len(ids), users_alone=True)[1]
+        except AnswerTooLarge:
+            if not is_single:
                 return None
-            if not isinstance(error, AnswerTooLarge):
-                raise
         raise AnswerTooLarge(
             f"the account {ids[0]} has more than {documents.DIRECTORY_MAX_BYTES // 2**20} MiB of "
             "photos and other values: remove some of them in lldap"
         )
 
-    def _list(
+    def _request(
         self, lists: Mapping[str, Filter | None], expected: int | None, *, users_alone: bool
     ) -> _Listed:
         """Request one list of users for each filter in `lists`, and remember the accounts' sizes.
@@ -371,10 +357,15 @@ def _limit(users: int) -> int:
     return 2 * BATCH_BYTES + users * _USER_BYTES
 
 
-def _is_too_much(error: Unavailable) -> bool:
-    """Return whether the response was too large, or lldap got no database connection."""
-    gave_up = type(error) is Unavailable and bool(error.server_text)
-    return gave_up or isinstance(error, AnswerTooLarge)
+def _may_be_from_photos(error: Unavailable) -> bool:
+    """Return whether lldap may have failed because one request loaded too many photos.
+
+    The connection breaks if lldap runs out of memory. And the lists of one request can keep each
+    other waiting until lldap gives up on a connection to its database. A request that timed out
+    does not count, because lldap is usually only slow and still works on that request.
+    """
+    got_no_database = type(error) is Unavailable and bool(error.server_text)
+    return got_no_database or (type(error) is OutcomeUnknown and not error.timed_out)
 
 
 def _page_size(users: Sequence[ListedUser]) -> int:

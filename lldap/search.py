@@ -5,14 +5,24 @@ accounts would block lldap for seconds in a large directory. Its time grows with
 accounts that it returns, and with the square of the ids that it excludes. So the search asks for
 the other members of one group after another, and then for the accounts in none of those groups.
 
-At the first read, any group may have many unknown members, so the caller names the groups that must
-be searched. A later read knows nearly all accounts, and searches only as many groups as it needs to
-shorten the list of excluded ids. For example, take 2,000 known accounts in four departments of 500.
-The search asks for the other members of one department, and then of a second one. Its last request
-excludes those two departments by group, and the remaining 1,000 accounts by id.
+At the first read, any group may have many unknown members, and lldap cannot count them. But lldap
+reads all memberships for each group in a filter, so searching a small group costs more than it
+saves. The search therefore tries a sample of the groups, and a few groups that seem large because
+of the accounts that it has seen. It goes on only as long as it finds many accounts.
 
-The search misses an account that moves, between two requests, to a group that has already been
-searched. Its result therefore never shows that an account is gone. Only a request by id does.
+A later read knows nearly all accounts, and searches only as many groups as it needs to shorten the
+list of excluded ids. For example, take 2,000 known accounts in four departments of 500. The search
+asks for the other members of one department, and then of a second one. Its last request excludes
+those two departments by group, and the remaining 1,000 accounts by id.
+
+Three requests cannot be split, so they grow with the directory:
+
+- No filter divides unknown accounts that have the same groups, or none.
+- A later read does not expect many new accounts, so it may list a whole import in one request.
+- Without large groups, the last request has to name every known account.
+
+A search that excludes a group misses an account that joins this group after it was searched. Its
+result therefore never shows that an account is gone. Only a request by id does.
 """
 
 import math
@@ -35,10 +45,19 @@ lldap's databases limit the values in one SQL statement. SQLite allows 32,766.
 # lldap reads all memberships for each group in a filter. That takes about as long as excluding this
 # share of all accounts by id.
 _COST_OF_GROUP = 1 / 40
-# If there are more groups than this, several groups are searched in one request.
-_GROUP_REQUESTS = 32
+# The first read searches a sample of this many groups. The sample is spread over the groups' ids,
+# so that it meets groups that were created together, as in an import.
+_SAMPLED_GROUPS = 8
+# Beside the sample, it searches the groups that seem largest. It takes only a few of them until it
+# has seen _MANY_ACCOUNTS, and one more group for every _ACCOUNTS_FOR_GROUP accounts that it finds.
+_FEW_GROUPS = 4
+_MANY_GROUPS = 24
+_MANY_ACCOUNTS = 100
+_ACCOUNTS_FOR_GROUP = 50
 # The most alternatives in one `any`, because SQLite limits the depth of an expression to 1,000.
 _ALTERNATIVES = 100
+# A filter that is meant to match no account. `all_but` explains its use.
+_NOBODY = {"eq": {"field": "display_name", "value": "no account has this display name"}}
 
 Filter = dict[str, Any]
 """A value of lldap's GraphQL type `RequestFilter`."""
@@ -47,80 +66,92 @@ Filter = dict[str, Any]
 def search(
     list_users: Callable[[Filter | None], Iterable[ListedUser]],
     read: Iterable[ListedUser],
-    *,
     groups: Collection[int] = (),
-    skipped: Collection[str] = (),
 ) -> list[str]:
-    """Return the ids of the accounts that are neither in `read` nor in `skipped`.
+    """Return the ids of the accounts that are not in `read`.
 
     `list_users` sends one request. `groups` holds the groups that may have many unknown members.
-    Each of them is searched before the remaining accounts are listed. `skipped` must be short,
-    because every request names all of its ids.
     """
-    state = _Search(groups)
-    state.add(read)
-    found = []
-    while True:
-        part = state.next_groups()
-        found += state.add(list_users(state.filter(part, skipped)))
-        if not part:
-            return found
-        state.searched |= part
+    state = _Search(read, groups)
+    while (group := state.next_group()) is not None:
+        state.add(list_users(state.unseen_members(group)))
+        state.searched.add(group)
+    state.add(list_users(state.unseen_accounts()))
+    return state.found
 
 
 class _Search:
-    """Chooses the groups for each request of a search, and the accounts that it excludes."""
+    """Chooses the group for each request of a search, and the accounts that it excludes."""
 
-    def __init__(self, groups: Collection[int]) -> None:
-        self._required = set(groups)
-        self._groups_together = math.ceil(len(groups) / _GROUP_REQUESTS)
+    def __init__(self, read: Iterable[ListedUser], groups: Collection[int]) -> None:
+        self._unknown_groups = set(groups)
+        step = math.ceil(len(groups) / _SAMPLED_GROUPS) or 1
+        self._sample = set(sorted(groups, reverse=True)[::step])
         # This maps the id of each account that was read or found to the ids of its groups.
-        self._seen: dict[str, tuple[int, ...]] = {}
+        self._seen = {user.id: member_of for user, member_of in read}
+        self.found: list[str] = []
+        """The ids of the accounts that the search has found."""
         self.searched: set[int] = set()
         """The groups whose members have all been seen."""
 
-    def add(self, listed: Iterable[ListedUser]) -> list[str]:
-        """Exclude these accounts from later requests, and return the ids that are new."""
+    def add(self, listed: Iterable[ListedUser]) -> None:
+        """Note the accounts that are new, and exclude them from later requests."""
         new = {user.id: groups for user, groups in listed if user.id not in self._seen}
         self._seen |= new
-        return list(new)
+        self.found += new
 
-    def next_groups(self) -> set[int]:
-        """Return the groups to search next, or no group if the remaining accounts come next."""
-        if waiting := self._required - self.searched:
-            # Search the groups that seem smallest first, so that a group with nearly all accounts
-            # comes when few of them are left. Such a group is usually among the oldest.
-            sizes = Counter(chain.from_iterable(self._seen.values()))
-            order = sorted(waiting, key=lambda group: (sizes[group], -group))
-            return set(order[: self._groups_together])
+    def next_group(self) -> int | None:
+        """Return the group to search next, or None if the remaining accounts come next."""
+        return self._group_with_unknown_members() or self._group_to_exclude()
+
+    def _group_with_unknown_members(self) -> int | None:
+        """Return a group that may shorten the last response, as long as such groups are worth it.
+
+        Of those groups, the one that seems smallest comes first, so that a group with nearly all
+        accounts comes when few of them are left. Such a group is usually among the oldest.
+        """
+        if not (waiting := self._unknown_groups - self.searched):
+            return None
+        sizes = Counter(chain.from_iterable(self._seen.values()))
+        by_size = sorted(waiting, key=lambda group: (sizes[group], -group))
+        allowed = _FEW_GROUPS if len(self._seen) < _MANY_ACCOUNTS else _MANY_GROUPS
+        allowed += len(self.found) // _ACCOUNTS_FOR_GROUP
+        left = allowed - len(self.searched - self._sample)
+        chosen = self._sample.union(by_size[-left:] if left > 0 else ())
+        return next((group for group in by_size if group in chosen), None)
+
+    def _group_to_exclude(self) -> int | None:
+        """Return a group that shortens the last request's list of ids, if that list is too long."""
         ids = [user for user, groups in self._seen.items() if self.searched.isdisjoint(groups)]
         if len(ids) <= EXCLUDED_IDS:
-            return set()
+            return None
         # Take the largest group that is within the limit, or else the smallest group.
         large = self._large_groups(ids)
-        fitting = [group for group, size in large.items() if size <= EXCLUDED_IDS]
-        return set(fitting[:1] or list(large)[-1:])
+        fitting = (group for group, size in large.items() if size <= EXCLUDED_IDS)
+        return next(chain(fitting, reversed(large)), None)
 
-    def filter(self, part: set[int], skipped: Collection[str]) -> Filter | None:
-        """Return the filter for the unseen members of `part`, or for all unseen accounts."""
-        members = [user for user, groups in self._seen.items() if not part.isdisjoint(groups)]
-        groups, ids = self._exclusions(members if part else self._seen)
-        conditions = [
-            _any(_member_of(sorted(part))),
-            _none(_member_of(groups)),
-            all_but([*sorted(skipped), *ids]),
-        ]
-        given = [each for each in conditions if each]
-        return {"all": given} if len(given) > 1 else next(iter(given), None)
+    def unseen_members(self, group: int) -> Filter:
+        """Return the filter for the members of `group` that have not been seen."""
+        members = [user for user, groups in self._seen.items() if group in groups]
+        return {"all": [*_member_of([group]), *self._without(members)]}
 
-    def _exclusions(self, users: Iterable[str]) -> tuple[list[int], list[str]]:
-        """Return the searched groups and the ids that together exclude these accounts cheaply."""
+    def unseen_accounts(self) -> Filter | None:
+        """Return the filter for all accounts that have not been seen, or None if none has."""
+        conditions = self._without(list(self._seen))
+        return {"all": conditions} if conditions else None
+
+    def _without(self, ids: list[str]) -> list[Filter]:
+        """Return conditions that together exclude these accounts, by searched groups and by id.
+
+        In a small directory they name only ids, so that the search cannot miss an account.
+        """
         groups = []
-        ids = list(users)
-        while useful := [each for each in self._large_groups(ids) if each in self.searched]:
+        while len(self._seen) > EXCLUDED_IDS and (
+            useful := [each for each in self._large_groups(ids) if each in self.searched]
+        ):
             groups.append(useful[0])
             ids = [user for user in ids if useful[0] not in self._seen[user]]
-        return groups, ids
+        return [each for each in (_none(_member_of(groups)), all_but(ids)) if each]
 
     def _large_groups(self, ids: list[str]) -> dict[int, int]:
         """Return the groups that are cheaper to exclude than their members among `ids`.
@@ -138,8 +169,18 @@ def with_ids(ids: Iterable[str]) -> list[Filter]:
 
 
 def all_but(ids: Sequence[str]) -> Filter | None:
-    """Return the filter that excludes the first NAMED_IDS of these users, or None for no users."""
-    return _none(with_ids(ids[:NAMED_IDS]))
+    """Return the filter that excludes the first NAMED_IDS of these users, or None for no users.
+
+    MariaDB turns a negated list of primary keys into ranges of its index, with memory that grows
+    with the square of the ids: 4.8 GiB for 9,000. It does not try that if the condition begins with
+    an alternative on a column without an index, so the filter begins with _NOBODY.
+
+    That alternative can only add accounts to the result, and callers ignore an account that they
+    already have. Do not negate this filter, because in SQL the alternative is neither true nor
+    false for an account without a display name.
+    """
+    others = _none(with_ids(ids[:NAMED_IDS]))
+    return {"any": [_NOBODY, others]} if others else None
 
 
 def _member_of(groups: Iterable[int]) -> list[Filter]:

@@ -79,6 +79,8 @@ def _selected(wanted: Arguments, users: Table) -> set[Key]:  # noqa: PLR0911 - o
             # text has a space instead of the "T", and no time zone.
             dates = {key: str(row.columns.get(column)) for key, row in users.rows.items()}
             return {key for key, each in dates.items() if each.replace("T", " ") == f"{date}+00:00"}
+        case {"eq": {"field": "display_name" as column, "value": str(name)}}:
+            return {key for key, row in users.rows.items() if row.columns.get(column) == name}
         case {"not": dict(negated)}:
             return users.rows.keys() - _selected(negated, users)
         case {"memberOfId": int(group_id)}:

@@ -2,7 +2,7 @@
 
 import pytest
 
-from lldap import AnswerTooLarge, OutcomeUnknown, bulk, documents
+from lldap import AnswerTooLarge, OutcomeUnknown, Unavailable, bulk, documents
 from lldap.models import Digest
 from sandbox.lldap.exchange import Response
 from sandbox.lldap.faults import answer, delay, garble, lose_answer, on
@@ -70,20 +70,46 @@ def test_read_directory_with_ids_first_never_requests_all_photos_at_once(known):
     assert max(made) < 12 * PHOTO
 
 
-def test_read_directory_uses_small_batches_after_pool_timeout_or_lost_response():
-    text = "Database error: `Failed to acquire connection from pool: Connection pool timed out`"
+NO_CONNECTION = (
+    "Database error: `Failed to acquire connection from pool: Connection pool timed out`"
+)
+POOL_TIMEOUT = answer(Response.of_json(200, {"errors": [{"message": NO_CONNECTION}]}))
+
+
+@pytest.mark.parametrize("fault", [POOL_TIMEOUT, lose_answer])
+def test_read_directory_uses_small_batches_after_pool_timeout_or_lost_response(fault):
     bed = RecordingTransport(6)
     whole = bed.client.read_directory()
-    bed.lldap.hooks.append(
-        on("users", answer(Response.of_json(200, {"errors": [{"message": text}]})))
-    )
-    assert bed.client.read_directory() == whole
-    bed.lldap.hooks.append(on("users", lose_answer))
-    with pytest.raises(OutcomeUnknown):
+    bed.lldap.hooks.append(on("users", fault))
+    with pytest.raises(Unavailable):
         bed.client.read_directory()
     bed.requests()
     for requests in (5, 2):
         assert (bed.client.read_directory(), bed.requests()) == (whole, (requests, 0))
+
+
+def test_account_states_sends_no_smaller_batches_after_pool_timeout():
+    bed = RecordingTransport(6)
+    bed.lldap.hooks.append(on("users", POOL_TIMEOUT))
+    with pytest.raises(Unavailable):
+        bed.client.account_states(bed.ids)
+    assert bed.requests() == (1, 0)
+
+
+@pytest.mark.parametrize("users", [6, 150])
+def test_read_directory_sends_no_more_requests_after_timeout_than_before(users):
+    bed = RecordingTransport(users)
+    bed.client.read_directory()
+    bed.requests()
+    bed.client.read_directory()
+    usual = bed.requests()
+    bed.lldap.hooks.append(on("users", delay(bed.lldap.clock, documents.DIRECTORY_SECONDS + 1)))
+    with pytest.raises(OutcomeUnknown):
+        bed.client.read_directory()
+    assert sum(bed.requests()) <= 1
+    bed.lldap.clock.advance(documents.DIRECTORY_SECONDS)  # The session pauses after a timeout.
+    bed.client.read_directory()
+    assert bed.requests() == usual
 
 
 def test_group_read_timeout_is_extended_when_members_have_photos(monkeypatch):

@@ -137,7 +137,7 @@ def test_users_in_many_groups_are_read_in_smaller_pages(monkeypatch):
 
 def test_filter_that_excludes_the_most_ids_fits_the_limits_of_sqlite_and_proxies():
     wanted = all_but([f"user-{number:05}" for number in range(NAMED_IDS + 1)])
-    chunks = [each["any"] for each in wanted["not"]["any"]]
+    chunks = [each["any"] for each in wanted["any"][-1]["not"]["any"]]
     assert sum(map(len, chunks)) == NAMED_IDS
     assert len(chunks) + max(map(len, chunks)) < 1_000, "SQLite limits an expression's depth"
     body = USERS_WITHOUT_ATTRIBUTES.body({"filters": wanted})

@@ -113,7 +113,10 @@ CHANGES = [
 @pytest.mark.parametrize("situation", SITUATIONS)
 @pytest.mark.sampled(every=4)
 def test_each_account_is_read_whole_despite_any_change_between_any_two_requests(situation):
-    """Each account must look as it did before the change, or as it does after the change."""
+    """Each account must look as it did before the change, or as it does after the change.
+
+    The search may miss an unknown account that changes its groups. The next read must find it.
+    """
     bed = lldap_with(GROUPS_OF)
     before = stored(bed)
     with bed.lldap.database() as store:
@@ -126,6 +129,9 @@ def test_each_account_is_read_whole_despite_any_change_between_any_two_requests(
         found = shown(read())
         after = stored(bed)
         assert after != before
+        if situation == "first read" and before.keys() == after.keys() != found.keys():
+            assert all(before[name] != after[name] for name in before.keys() - found.keys())
+            found = shown(read())
         for name in before.keys() | after.keys() | found.keys():
             assert found.get(name) in (before.get(name), after.get(name)), (change, number, name)
         bed.lldap.hooks.clear()
@@ -169,11 +175,8 @@ def test_failure_of_any_request_leaves_mirror_unchanged_and_next_read_complete(i
         assert {user.id: user for user in mirror.users()} == {user.id: user for user in whole.users}
 
 
-def test_large_directory_is_read_in_small_requests_even_if_one_group_has_everybody(monkeypatch):
-    monkeypatch.setattr(search, "EXCLUDED_IDS", 150)
-    everybody, teams = 4, range(5, 11)
-    bed = lldap_with({f"u{n}": {everybody, teams[n % 6]} for n in range(600)})
-    client = Client(bed.session, ids_first=True)
+def measure_requests(bed):
+    """Return two growing lists: the accounts that each request returns, and those it names."""
     returned = []
     named = []
 
@@ -185,17 +188,67 @@ def test_large_directory_is_read_in_small_requests_even_if_one_group_has_everybo
         return response
 
     bed.lldap.hooks.append(measure)
+    return returned, named
+
+
+def test_large_directory_is_read_in_small_requests_even_if_one_group_has_everybody(monkeypatch):
+    monkeypatch.setattr(search, "EXCLUDED_IDS", 150)
+    everybody, teams = 4, range(5, 11)
+    bed = lldap_with({f"u{n}": {everybody, teams[n % 6]} for n in range(600)})
+    client = Client(bed.session, ids_first=True)
+    returned, named = measure_requests(bed)
     for _ in range(2):
         assert shown(client.read_directory()) == stored(bed)
     assert max(returned) == 100
     assert max(named) <= 150
 
 
-def test_search_takes_few_requests_for_hundreds_of_groups():
-    bed = lldap_with({f"u{n}": {4 + 10 * n} for n in range(40)})
+def first_read(groups_of, known=()):
+    """Return the number of accounts that each request of a first read returned, and named by id."""
+    bed = lldap_with(groups_of)
+    returned, named = measure_requests(bed)
+    assert shown(Client(bed.session, ids_first=True).read_directory(known)) == stored(bed)
+    return returned, named
+
+
+@pytest.mark.parametrize("groups", [30, 400])
+def test_first_read_of_small_directory_takes_few_requests_however_many_groups_it_has(groups):
+    returned, _ = first_read({f"u{n}": {4 + n * groups // 40} for n in range(40)})
+    assert len(returned) <= 16
+
+
+@pytest.mark.parametrize("is_known", [False, True])
+def test_first_read_with_many_small_groups_searches_few_and_names_all_accounts_once(is_known):
+    groups_of = {f"u{n}": {4 + n // 3} for n in range(600)}
+    returned, named = first_read(groups_of, groups_of if is_known else ())
+    assert len(returned) <= 50
+    assert sum(count >= 600 for count in named) == is_known
+
+
+@pytest.mark.parametrize("first_department", [4, 15, 28])
+@pytest.mark.parametrize("teams_in_departments", [False, True])
+def test_first_read_finds_departments_among_small_groups(first_department, teams_in_departments):
+    departments = range(first_department, first_department + 6)
+    groups_of = {f"u{n}": {departments[n % 6]} for n in range(600)}
+    for n, team in enumerate(sorted(set(range(4, 34)).difference(departments))):
+        name = f"u{n}" if teams_in_departments else f"guest{n}"
+        groups_of.setdefault(name, set()).add(team)
+    assert max(first_read(groups_of)[0]) <= 100
+
+
+def test_first_read_of_small_directory_finds_account_that_moves_to_searched_group():
+    bed = lldap_with(GROUPS_OF)
     read = reader(bed, "first read")
-    assert count_requests(bed, read) <= 35
+    bed.lldap.hooks.append(at_request(3, changing(bed, partial(move, "al", {BLUE}))))
     assert shown(read()) == stored(bed)
+
+
+@pytest.mark.usefixtures("tiny_requests")
+def test_account_with_the_display_name_in_the_filter_is_read_once():
+    bed = lldap_with(GROUPS_OF)
+    bed.client.update_user("bo", display_name=search._NOBODY["eq"]["value"])
+    users = reader(bed, "later read")().users
+    assert sorted(user.id for user in users) == ["admin", *GROUPS_OF]
 
 
 def test_directory_of_100_accounts_with_groups_is_polled_with_one_request():

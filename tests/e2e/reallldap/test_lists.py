@@ -11,6 +11,7 @@ from contextlib import closing
 import pytest
 
 from lldap import Client, Credentials, HttpTransport, Session, SystemClock, bulk, search
+from lldap.accountstates import AccountStateReader
 from tests.e2e.reallldap.__main__ import real_bed
 from tests.e2e.reallldap.bed import LldapAdmin
 from tests.e2e.reallldap.servers import SERVERS, needs_servers, running_lldap
@@ -70,6 +71,33 @@ def test_reading_group_by_group_returns_same_directory_as_one_request(server, mo
             found = client.read_directory()
             assert sorted(found.users, key=repr) == sorted(whole.users, key=repr)
             assert found.groups == whole.groups
+
+
+@pytest.mark.parametrize("server", SERVERS)
+def test_filter_that_excludes_known_accounts_misses_no_account_whatever_its_display_name(server):
+    """lldap stores a missing display name as NULL, which is neither equal nor unequal to a text."""
+    in_filter = search._NOBODY["eq"]["value"]
+    names = [None, "", " ", "Zoë", "NULL", "%", in_filter, in_filter.upper()]
+    with (
+        running_lldap(server) as (url, _),
+        closing(HttpTransport(url, clock=SystemClock())) as transport,
+    ):
+        own = Credentials("admin", ADMIN_PASSWORD)
+        session = Session(transport, lambda: own, clock=SystemClock(), call_seconds=60.0)
+        client = Client(session)
+        group = client.create_group_with_details("a").id
+        known, new = ([f"{prefix}{n}" for n in range(len(names))] for prefix in ("known", "new"))
+        for user, name in zip(known + new, names * 2, strict=True):
+            client.create_user(user, f"{user}@a.test", display_name=name)
+            client.add_user_to_group(user, group)
+
+        listed = {
+            user.id for user, _ in AccountStateReader(session).matching(search.all_but(known))
+        }
+        assert listed >= {"admin", *new}
+        assert listed.isdisjoint(known[:-2])
+        users = Client(session, ids_first=True).read_directory(known).users
+        assert sorted(user.id for user in users) == ["admin", *known, *new]
 
 
 @pytest.mark.parametrize("server", SERVERS)
