@@ -28,6 +28,9 @@ spec:
       containers:
         - name: postgres
           image: postgres:17-alpine@sha256:742f40ea20b9ff2ff31db5458d127452988a2164df9e17441e191f3b72252193
+          # With thousands of accounts, compiling the operator's search for new accounts would take
+          # hundreds of MiB in each connection, and would only make the search slower.
+          args: [-c, jit=off]
           env:
             - name: POSTGRES_USER
               value: lldap
