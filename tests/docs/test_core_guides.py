@@ -61,6 +61,18 @@ def run(reader, command):
     reader.bed.run(3)
 
 
+def assert_nothing_needs_attention(reader):
+    """Assert that the page has left nothing for which only `doctor --strict` would fail.
+
+    The exit code is of no use here. The bed stretches passwords with a cheaper function than the
+    command does, so the check of the password protocol fails.
+    """
+    command = "kubectl -n lldap-operator exec deployment/lldap-operator -- lldap-operator doctor"
+    _, said = reader.shell.run(command, reader._meanwhile)
+    assert said.splitlines()[-1] == "1 wrong", said
+    assert said.startswith("WRONG   passwords: "), said
+
+
 def test_users_guide_adopts_disables_enables_and_deletes_as_it_says(tmp_path):
     with installed_reader(USERS, tmp_path) as reader:
         bed = reader.bed
@@ -71,6 +83,7 @@ def test_users_guide_adopts_disables_enables_and_deletes_as_it_says(tmp_path):
         assert members_of(bed, "support") == {"dave", "erin"}
         first = password_in(bed, "carol-password")
         assert can_log_in(bed, "carol", first)
+        assert_nothing_needs_attention(reader)
 
         reader.go(USERS, start="## Disable a user", stop="## Enable a user again")
         assert not can_log_in(bed, "carol", first)
@@ -123,6 +136,7 @@ def test_rotations_and_resets_of_passwords_guide_replace_each_password(tmp_path)
         for user in users:
             assert not can_log_in(bed, user, before[user]), user
             assert can_log_in(bed, user, password_in(bed, f"{user}-password")), user
+        assert_nothing_needs_attention(reader)
 
 
 def test_groups_guide_keeps_members_through_adoption_and_renaming(tmp_path):
@@ -171,6 +185,7 @@ def test_deleting_guide_gets_back_a_retained_account_but_not_a_deleted_one(tmp_p
         reader.go(DELETING, start="## Undo a deletion")
         assert uuid_of(bed, "frank") == retained
         assert can_log_in(bed, "frank", own_password("frank"))
+        assert_nothing_needs_attention(reader)
 
         bed.merge("LldapUser", "frank", {"spec": {"deletionPolicy": None}}, PEOPLE)
         run(reader, "kubectl delete -f frank.yaml")
