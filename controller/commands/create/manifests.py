@@ -64,7 +64,7 @@ def spec_of_row(person: Person, flags: list[str], known: Collection[str]) -> dic
     `flags` has the values of `--group`. A cell separates groups with commas as that flag does, and
     also with semicolons, vertical bars or line breaks.
     """
-    parts = []
+    parts: list[str] = []
     for cell in person.groups:
         parts += [cell] if group_key(cell) in known else re.split(r"[;|\r\n]", cell)
     names = [*filter(None, map(str.strip, parts)), *flags]

@@ -18,7 +18,7 @@ from controller.api.passwordsecret import SECRET_REFUSED
 from controller.api.reasons import Reason
 from controller.commands.cluster.connections import pages
 from controller.commands.people.accounts import Accounts
-from controller.commands.reading.findings import nearest
+from controller.commands.reading.findings import MAX_SUGGESTIONS, nearest
 from controller.commands.refusals import (
     RefusedError,
 )
@@ -84,6 +84,7 @@ class Users:
         self._namespace: str | None = servers.flags.get("namespace")
         self._listed: list[Resource] | None = None
         self._by_username: dict[str, list[Resource]] = {}
+        self._unknown_count = 0
 
     def all(self) -> list[Resource]:
         """List the LldapUsers in the namespace given by -n, or else in all namespaces.
@@ -234,9 +235,10 @@ class Users:
         unknown = f"no LldapUser{where} has the username {quoted(username)}"
         if account:
             return f"{unknown}. {self.accounts.advise_without_object(account)}"
+        self._unknown_count += 1
         spellings = {
             str(spelling): lldap_name_of(each)
-            for each in users
+            for each in (users if self._unknown_count <= MAX_SUGGESTIONS else ())
             for spelling in (each.spec.get("email"), each.name, lldap_name_of(each))
         }
         meant = nearest(username, spellings)
