@@ -57,6 +57,15 @@ def by_included_group_of_user_elsewhere(bed):
     bed.user("tom", groups=["chess"])
 
 
+def by_hand_and_then_by_included_group(bed):
+    bed.user("tom")
+    bed.run(2)
+    staff = bed.operator.mirror.group_by_name("staff")
+    bed.operator.directory.client.add_user_to_group("tom", staff.id)
+    bed.run(20, step=10)
+    by_included_group_of_user_elsewhere(bed)
+
+
 def with_exact_group(declare):
     bed = RestrictedBed()
     included = ["chess"] if "included" in declare.__name__ else []
@@ -67,7 +76,7 @@ def with_exact_group(declare):
 
 @pytest.mark.parametrize(
     "declare",
-    [by_spec_groups, by_membership, by_included_group, by_included_group_of_user_elsewhere],
+    [by_spec_groups, by_membership, by_included_group, by_hand_and_then_by_included_group],
 )
 def test_exact_group_keeps_member_that_unlisted_namespace_declares(declare):
     bed = with_exact_group(declare)

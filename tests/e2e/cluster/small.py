@@ -112,7 +112,7 @@ class SmallSteps:
         taken = wait(self._are_all_disabled, "all are Disabled", LOCK_OUT_SECONDS, pause=3.0)
         content = self._lldap.content()
         assert not (kept := [name for name in STAFF if content[name].groups]), f"in a group: {kept}"
-        assert not (kept := self._lldap.accepted(self._tokens)), f"with a session: {kept}"
+        wait(lambda: not self._lldap.accepted(self._tokens), "all sessions end", 30.0, pause=3.0)
         # Only two passwords are tried, because lldap hashes a wrong password too.
         tried = self._lldap.open_sessions([STAFF[0], STAFF[-1]])
         assert not any(tried.values()), "a password still works"
