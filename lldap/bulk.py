@@ -325,7 +325,7 @@ class BulkReader:
         doubtful: list[str] = []
         for name, wanted in lists.items():
             listed = understood("directory", partial(responses.listed_users, data), [name])
-            page = (wanted or {}).get("any")
+            page = (wanted or {}).get("any") if users_alone else None
             # lldap drops attributes when a user is created during the query. That cannot have
             # affected a page that returned a user for each of its ids.
             if page is None or len(listed) < len(page):

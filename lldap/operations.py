@@ -98,9 +98,7 @@ class Client:
         changed. It is also downloaded after a password change, if lldap can filter by the date of
         the password. On PostgreSQL, for example, lldap cannot.
 
-        `cached` is used only for accounts whose photo an earlier bulk read has seen. All photos are
-        downloaded if the read has to start from a list of the user ids, for example after a
-        response that was too large.
+        `cached` is used only for accounts whose photo an earlier bulk read has seen.
         """
         return self._bulk.directory({user_key(user) for user in known}, cached)
 

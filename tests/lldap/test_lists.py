@@ -166,3 +166,18 @@ def test_user_lookup_raises_when_lldap_returns_different_user_id(answered, error
     bed.lldap.hooks.append(on("user", another))
     with pytest.raises(error):
         bed.client.user("jose")
+
+
+def test_poll_that_skips_a_photo_keeps_attributes_while_a_user_is_created():
+    bed = with_rooms(9)
+    bed.upload(slice(1))
+    before = bed.client.read_directory()
+    users = {user.id: user for user in before.users}
+
+    def cached(user_id):
+        groups = frozenset(group.id for group in before.groups if user_id in group.members)
+        return users.get(user_id), groups
+
+    bed.lldap.hooks.append(creating_users(bed.lldap, ["u00002-x"]))
+    found = bed.client.read_directory_without_photos(users, cached).users
+    assert sorted(user.id for user in found if "room" in user.attributes) == bed.ids[::2]
