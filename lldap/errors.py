@@ -46,6 +46,12 @@ class LldapError(Exception):
     timed_out = False
     """Whether lldap did not answer within the request's timeout, and may still be working on it."""
 
+    may_have_written = False
+    """After a time-out, whether the method that raised it may have changed something in lldap.
+
+    It is False if only a read timed out, or if a pause kept the write from being sent.
+    """
+
     def __init__(self, message: str, *, server_text: str = "") -> None:
         super().__init__(message)
         self.server_text = server_text[:MAX_SERVER_TEXT]

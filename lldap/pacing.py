@@ -36,7 +36,7 @@ class Pacer:
     """
 
     def __init__(self, clock: Clock, *, call_seconds: float) -> None:
-        """Create a pacer. A turn waits at most `call_seconds` for earlier requests to end."""
+        """Create a pacer. A turn waits at most half of `call_seconds` for earlier requests."""
         self._clock = clock
         self._call_seconds = call_seconds
         # The condition guards all fields below.
@@ -91,8 +91,9 @@ class Pacer:
             return
         try:
             self._wait(lambda: self._line[0] == thread)
-            # The limit matters only for a bulk read, whose long timeout can absorb a hash.
-            self._wait(lambda: not self._has_running_requests(thread), self._call_seconds)
+            # Do not wait for a bulk read, or until a hanging request times out. The pause after
+            # that time-out would refuse this login, and the person's sessions would stay open.
+            self._wait(lambda: not self._has_running_requests(thread), self._call_seconds / 2)
             yield
         finally:
             with self._changed:

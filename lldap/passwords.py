@@ -385,25 +385,34 @@ class Passwords:
         may not have been set, so check with `has_password`.
         """
         check_password(password)
+        is_stored = False
+
+        def register(version: Version, kept: KeptKey) -> None:
+            nonlocal is_stored
+            self._exchange.register(username, password, version, kept)
+            is_stored = True
+            registered()
 
         def registers(version: Version) -> Version | None:
             kept = KeptKey()
-            self._exchange.register(username, password, version, kept)
-            registered()
+            register(version, kept)
             is_proved = self._exchange.prove_current(username, password, version, kept)
             return version if is_proved else None
 
         def registers_and_logs_in() -> Version:
             for version in self._server.likeliest_first():
-                self._exchange.register(username, password, version, KeptKey())
-                registered()
+                register(version, KeptKey())
                 if self._logs_in(username, password):
                     return version
             raise PasswordNotConfirmed(
                 f"lldap refuses the login of {username} with its new password"
             )
 
-        return self._settled_or(username, registers, registers_and_logs_in)
+        try:
+            return self._settled_or(username, registers, registers_and_logs_in)
+        except LldapError as error:
+            error.may_have_written |= is_stored
+            raise
 
     def has_password(self, username: str, password: bytes) -> bool:
         """Return whether the user can log in with `password`, without creating a session.

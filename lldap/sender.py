@@ -118,6 +118,7 @@ class Sender:
             except OutcomeUnknown as error:
                 if error.timed_out:
                     self._pacer.pause(error, timeout)
+                    error.may_have_written = call.write
                 raise
             if answer.status == HTTPStatus.GATEWAY_TIMEOUT:
                 self._pacer.pause(interception_error(answer), timeout)

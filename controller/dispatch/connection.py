@@ -54,6 +54,8 @@ class Connection:
         self._is_admin = True
         # Whether the session's token is known to carry the privileges of lldap_admin.
         self._has_admin_token = False
+        # Whether lldap has been unusable, and no probe has read all of it since.
+        self._needs_read = True
         # This lock is held during a bulk read, and guards writes to the attributes below.
         self._reading = threading.Lock()
         # The uuid of the group lldap_admin at the last refresh identifies the lldap installation.
@@ -85,9 +87,6 @@ class Connection:
         if self._clock.monotonic() < self.read_at + CHECK_SECONDS:
             # A recent bulk read has already verified the privileges and identified the server.
             return
-        self._verify_server()
-
-    def _verify_server(self) -> None:
         if self._require_admin() != self._server:
             self.refresh()
 
@@ -105,12 +104,20 @@ class Connection:
         token is an admin's. Otherwise a wrong password and a restart of lldap would together stop
         all lock-outs.
 
-        If lldap was only slow, the probe does no more than `check`. A login and a read of all of
-        lldap are the most expensive requests, and could overload lldap again.
+        After a time-out, the probe does no more than `check`, because a login and a read of all of
+        lldap could overload lldap again. It reads lldap only if an earlier probe failed to do so.
         """
-        if self._session.was_overloaded and self._has_admin_token:
-            self._verify_server()
-            return
+        if not (self._session.was_overloaded and self._has_admin_token):
+            self._needs_read = True
+            self._log_in()
+        server = self._require_admin()
+        self._has_admin_token = True
+        if self._needs_read or server != self._server:
+            # The differences can be ignored, because every object is enqueued after a probe.
+            self._refresh(lambda _: None)
+            self._needs_read = False
+
+    def _log_in(self) -> None:
         # After a refusal, the old token may have expired. A request with it would then cause a
         # login that bypasses the back-off.
         if not self._is_admin and self._session.refusal() is None:
@@ -120,10 +127,6 @@ class Connection:
         except (LldapError, CredentialsError):
             if not (self._has_admin_token and self._session.relies_on_old_token()):
                 raise
-        self._require_admin()
-        self._has_admin_token = True
-        # The differences can be ignored, because every object is enqueued after a successful probe.
-        self._refresh(lambda _: None)
 
     def refresh(self) -> None:
         """Read all of lldap into the mirror, keeping updates that workers store during the read."""

@@ -7,6 +7,7 @@ import pytest
 
 from lldap.classify import LOGIN
 from sandbox.lldap import faults
+from tests.support.accounts import FIRST, can_log_in, settled_user, with_password, without_dates
 from tests.support.bed import CHECK, Bed
 from tests.support.commandline import run_on
 from tests.support.lldap_session import log_in
@@ -101,6 +102,49 @@ def test_time_out_is_reported_with_its_seconds_and_adds_no_login_or_read_of_all_
     assert bed.operations().count(LOGIN) == len(names)
     # A new generation would make the operator repeat every lock-out on lldap 0.6.2.
     assert bed.operator.mirror.generation == generation
+
+
+def test_time_out_during_the_recovery_from_an_outage_does_not_hide_a_new_server_key():
+    bed = Bed()
+    settled_user(bed, policy="Manage")
+    bed.lldap.hooks.append(faults.refuse)
+    bed.run(20)
+    bed.lldap.change_key()
+    bed.lldap.hooks[:] = [faults.on(LOGIN, faults.delay(bed.clock, 9.0))]
+    bed.until(lambda: can_log_in(bed), 30)
+
+
+@pytest.mark.parametrize("step", ["start", "finish"])
+def test_first_password_is_set_after_a_time_out_although_lldap_has_no_password_dates(step):
+    bed = Bed()
+    bed.lldap.hooks.append(without_dates)
+    bed.lldap.hooks.append(faults.on(f"/auth/opaque/register/{step}", faults.delay(bed.clock, 9.0)))
+    bed.secret("pw", FIRST)
+    with_password(bed, policy="InitialOnly")
+    bed.run(20)
+    assert can_log_in(bed)
+    assert "PasswordNotSet" not in bed.events.reasons()
+
+
+@pytest.mark.parametrize("operation", ["/auth/opaque/register/finish", "the verification"])
+def test_password_chosen_during_the_pause_is_kept_if_the_first_one_may_have_been_set(operation):
+    bed = Bed()
+    late = []
+
+    def delay_once(call, forward):
+        is_stored = "/auth/opaque/register/finish" in bed.operations()[:-1]
+        if not late and (is_stored or call.operation == operation):
+            late.append(bed.clock.advance(9.0))
+        return forward(call)
+
+    bed.lldap.hooks += [without_dates, delay_once]
+    bed.secret("pw", FIRST)
+    with_password(bed, policy="InitialOnly")
+    bed.settle()
+    assert late
+    bed.lldap.set_password("alice", "her own password")
+    bed.run(20)
+    assert bed.login("alice", "her own password") == 200
 
 
 def test_poll_that_timed_out_is_not_repeated_before_the_next_one_is_due():

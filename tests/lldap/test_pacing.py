@@ -105,7 +105,7 @@ def test_login_waits_for_a_running_request_but_not_for_all_of_a_long_read(pool):
     login = pool.submit(session.accepts, ANN)
     until(lambda: clock.waiters == 1)
     assert transport.logins == []
-    clock.advance(8.0)
+    clock.advance(4.0)
     assert login.result(20.0)
     held.release()
     assert read.result(20.0) == {"users": []}

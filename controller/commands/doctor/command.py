@@ -79,9 +79,9 @@ def _check(servers: Servers, say: Callable[[str], None]) -> int:
     rest = servers.rest
     directory = check_lldap(config, client, findings, servers.operator)
     if directory is not None:
-        check_login_time(servers.session, findings)
         check_polling(config, client, directory, findings, servers.clock)
         check_passwords(servers.session, servers.credentials, findings)
+        check_login_time(servers.session, findings)
     check_base_dn(servers, findings)
     obstacle = check_pods(servers, findings)
     if servers.operator:

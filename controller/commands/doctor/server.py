@@ -149,6 +149,8 @@ def check_passwords(session: Session, own: OwnCredentials, findings: DoctorFindi
             findings.wrong("passwords", *_split_advice(error))
             return
         fix = "use releases of lldap and of the operator that are compatible"
+        if isinstance(error, LldapError) and error.timed_out:
+            fix = MORE_CPU
         findings.wrong("passwords", _describe(error), fix)
     else:
         findings.ok("passwords", f"lldap speaks OPAQUE {version.value}")

@@ -37,10 +37,13 @@ class FirstPasswords:
     # Maps an LldapUser's uid to the value of reset-password-at for which a new password has been
     # generated, as long as lldap has not accepted the record of that reset.
     _unrecorded: dict[str, str | None] = field(default_factory=dict)
+    # The uids of the LldapUsers whose last attempt timed out before the password was sent.
+    _unsent: set[str] = field(default_factory=set)
 
     def forget(self, uid: str) -> None:
         """Drop the in-memory state of an LldapUser that is gone or has left this instance."""
         self._unrecorded.pop(uid, None)
+        self._unsent.discard(uid)
 
     def begin_reset(self, ctx: LoginContext, facts: LoginFacts) -> None:
         """Record in lldap that a new first password must replace the current password.
@@ -109,13 +112,17 @@ class FirstPasswords:
         self.secret.write_record(
             ctx, advance(read_record(ctx.observed_user), Transition.SEND_FIRST, date=date, was=was)
         )
+        self._unsent.discard(ctx.resource.uid)
         try:
             self.secret.register(ctx, secret)
-        except LldapError:
+        except LldapError as error:
             # lldap before 0.6.3 reports no password dates, so a later reconcile could not tell
             # whether this attempt failed or the person changed the password. Check now, and restore
-            # the previous password record if the password was not stored.
-            if ctx.observed_user.password_modified_date is None:
+            # the previous password record if the password was not stored. After a time-out, lldap
+            # cannot be asked for a while, so remember an attempt that certainly stored nothing.
+            if error.timed_out and not error.may_have_written:
+                self._unsent.add(ctx.resource.uid)
+            elif ctx.observed_user.password_modified_date is None:
                 with suppress(LldapError):
                     if not self.secret.verify(ctx, secret):
                         self.secret.write_record(ctx, before)
@@ -136,8 +143,11 @@ class FirstPasswords:
         """Return whether the first password can be set again without overwriting the person's own.
 
         That is so if lldap's password date is unchanged, or if the interrupted attempt stored the
-        password with the wrong version of the OPAQUE protocol.
+        password with the wrong version of the OPAQUE protocol. Without password dates, it is also
+        so if this process knows that the attempt stored nothing.
         """
+        if ctx.observed_user.password_modified_date is None and ctx.resource.uid in self._unsent:
+            return True
         return _is_unchanged(ctx, record) or self.secret.passwords.is_misregistered(
             ctx.lldap_name, secret.value
         )
