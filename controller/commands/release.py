@@ -230,8 +230,8 @@ class Release:
             if has_password and self._is_operator_running:
                 self._say(
                     f"{describe_recycled(target, state)} stays in the recycle bin, so its deletion "
-                    "goes on. To keep the account, scale the operator to 0 (suspend Argo CD or Flux "
-                    "first), and run this again with the plugin"
+                    "goes on. To keep the account, scale the operator to 0 (suspend Argo CD or "
+                    "Flux first), and run this again with the plugin"
                 )
                 return
             locked = f" and stays locked out as {label_of(target)}" if state.is_locked_out else ""
