@@ -208,9 +208,9 @@ class AdoptionRules:
         """Raise a Conflict error if the lldap entry belongs to, or is reserved for, another owner.
 
         The check passes if the owner attribute is missing, names an object that is known to be gone
-        (see `Ownership.dead`), or is an invitation for this object. An invitation does not exclude
-        the manifest that left it behind either, because applying that manifest again is the way to
-        disable a retained account.
+        (see `Ownership.dead`), or is an invitation for this object. An invitation within one
+        namespace does not exclude the manifest that left it behind either, because applying that
+        manifest again is the way to disable a retained account.
         """
         if has_left_invitation(resource, entry) and self._may_take_back(resource, entry):
             return

@@ -47,13 +47,14 @@ def has_left_invitation(resource: Resource, entry: Entry) -> bool:
     """Return whether the same manifest left the entry's invitation behind when it was deleted.
 
     The entry's former owner then has the object's namespace and name, and the invitation is for the
-    object that the successor annotation names.
+    object that the successor annotation names. An invitation for another namespace never counts,
+    because an admin may have written it to take the account away from this namespace.
     """
     invitation = parse_owner(entry.attributes)
     if not isinstance(invitation, Invitation) or invitation.key != successor_key(resource):
         return False
     former = noted_owner(entry)
-    if former is None:
+    if former is None or invitation.namespace != resource.namespace:
         return False
     return former.key == resource.key and former.instance == invitation.instance
 

@@ -3,7 +3,7 @@
 import pytest
 
 from controller.api import DRY_RUN_ANNOTATION, PAUSED_ANNOTATION
-from controller.api.names import SUCCESSOR_ANNOTATION
+from controller.api.names import OWNER_ATTRIBUTE, SUCCESSOR_ANNOTATION
 from controller.configuration.values import Adoption
 from tests.support.bed import Bed
 from tests.support.directory import Directory
@@ -229,3 +229,15 @@ def test_invitation_excludes_a_manifest_that_differs_from_the_deleted_one(key, s
     namespace, name = key.split("/")
     assert bed.ready(USER, name, namespace) == ("False", "Conflict")
     assert Directory(bed).owner_attr("carol") == "invite default team-b/carol"
+
+
+def test_former_owner_cannot_override_an_admins_invitation_by_naming_it_as_successor():
+    bed = Bed(adoption=Adoption.NEVER)
+    carol(bed, "team-a/carol", deletionPolicy="Retain")
+    delete(bed, "team-a/carol")
+    invitation = {OWNER_ATTRIBUTE: ["invite default team-b/carol"]}
+    with bed.lldap.database() as store:
+        store.update(store.state.users, "carol", columns={}, remove=[], insert=invitation)
+    bed.run(20, step=20)
+    carol(bed, "team-a/carol", "team-b/carol")
+    assert bed.ready(USER, "carol") == ("False", "Conflict")

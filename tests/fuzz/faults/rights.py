@@ -376,7 +376,8 @@ class Rights:
                 yield f"it belongs to {found.key}, which lives"
         former = _former_owner(row)
         is_back = isinstance(former, OwnerAttribute) and former.key == key_of(obj)
-        allowed = {key_of(obj), _successor(obj) if is_back else None}
+        is_nearby = (_successor(obj) or "").startswith(f"{obj['metadata']['namespace']}/")
+        allowed = {key_of(obj), _successor(obj) if is_back and is_nearby else None}
         if isinstance(found, Invitation) and found.key not in allowed:
             yield f"it is kept for {found.key}"
         free = found is None and not sealed_account(obj, row.columns["uuid"])
