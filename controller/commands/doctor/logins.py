@@ -31,7 +31,8 @@ from controller.login.record import (
 from controller.login.status import PasswordStatus
 from controller.ownership.entries import lldap_name_of, name_of, virtual_groups
 from controller.ownership.status import OwnershipStatus
-from lldap import Directory, User
+from lldap import Directory, Group, User
+from lldap.names import LLDAP_ADMIN
 
 # A generated password that is set within this time after an account's creation counts as the
 # account's original password, unless the account was adopted. If it is set later, it is assumed to
@@ -66,10 +67,13 @@ def check_logins(site: Inventory, findings: DoctorFindings) -> None:
 def _is_first_admin(directory: Directory, settings: Settings) -> bool:
     """Return whether the operator uses the account that lldap created at its first start.
 
-    That account is called `admin` by default. Under any other name, it is lldap's oldest account.
+    That account is called `admin` by default. Under any other name, it is as old as lldap_admin.
     """
-    created = {e.id: datetime.datetime.fromisoformat(e.creation_date) for e in directory.users}
-    return settings.own_user in {"admin", min(created, key=created.__getitem__, default="")}
+    own = [each for each in directory.users if each.id == settings.own_user]
+    admins = [each for each in directory.groups if each.display_name == LLDAP_ADMIN]
+    entries: list[User | Group] = [*own, *admins]
+    dates = [datetime.datetime.fromisoformat(each.creation_date) for each in entries]
+    return settings.own_user == "admin" or max(dates) - min(dates) < datetime.timedelta(minutes=1)
 
 
 def _check_unapplied_lock_outs(site: Inventory, findings: DoctorFindings) -> None:

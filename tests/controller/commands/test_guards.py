@@ -185,14 +185,11 @@ def test_lack_of_an_admin_is_a_note_only_if_operator_has_lldaps_first_account(
     is_first_account, label
 ):
     bed = Bed()
-    bed.clock.advance(60)
+    bed.clock.advance(1 if is_first_account else 300)
     with bed.lldap.database() as store:
         store.create_user("kubernetes", "kubernetes@lldap.invalid", "")
         store.add_member("kubernetes", 1)
-        if is_first_account:
-            store.delete_user("admin")
-        else:
-            store.remove_member("admin", 1)
+        store.delete_user("admin")
     bed.lldap.set_password("kubernetes", ADMIN_PASSWORD)
     said = run_doctor(bed, LLDAP_ADMIN_USERNAME="kubernetes")[1]
     assert re.search(f"^{label} +admins: lldap has no admin", said, re.MULTILINE), said
