@@ -309,14 +309,18 @@ class Ownership:
         """Return whether the owner in the attribute is gone, according to the informer cache.
 
         An owner of another instance, or one that this operator cannot see (see
-        `Settings.can_see_owner`), is assumed to exist.
+        `Settings.can_see_owner`), is assumed to exist. So is an owner in a namespace that the
+        operator could not list.
         """
         settings = self._settings
         if owner_attr.instance != settings.instance:
             return False
         found = self._cache.get(kind, owner_attr.namespace, owner_attr.name)
+        if found is not None and self._is_owner(found, owner_attr):
+            return False
         return settings.can_see_owner(owner_attr.cluster, owner_attr.namespace) and (
-            found is None or not self._is_owner(found, owner_attr)
+            owner_attr.cluster in settings.dead_clusters
+            or owner_attr.namespace not in self._cache.unlisted_namespaces()
         )
 
     def _lives(self, kind: Kind, owner_attr: OwnerAttribute) -> bool:

@@ -1,4 +1,4 @@
-"""Tests a newly started operator that may not list one of the namespaces in WATCH_NAMESPACES."""
+"""Tests an operator that may not list one of the namespaces in WATCH_NAMESPACES."""
 
 import pytest
 
@@ -148,3 +148,41 @@ def test_account_in_recycle_bin_is_locked_out_but_not_deleted_while_its_namespac
     bed.run(600, step=100)
     assert (bed.login("wiki", PASSWORD), groups_of(bed, "wiki")) == (401, set())
     assert bed.operator.mirror.user("wiki")
+
+
+def test_closed_group_of_unlisted_namespace_does_not_count_as_unmanaged():
+    bed = RestrictedBed(allow_unmanaged_references=True)
+    bed.group("secret", LOST)
+    bed.user("eve", groups=["secret"])
+    bed.restart_without_permissions()
+    assert groups_of(bed, "eve") == set()
+
+
+def test_exact_group_removes_member_whose_group_in_unlisted_namespace_is_not_included():
+    bed = RestrictedBed()
+    staff = {"allowedNamespaces": [LOST], "includeGroups": ["devs"]}
+    bed.group("devs")
+    bed.group("staff", **staff)
+    by_included_group_of_user_elsewhere(bed)
+    bed.run(5)
+    group = bed.operator.mirror.group_by_name("staff")
+    bed.operator.directory.client.add_user_to_group("tom", group.id)
+    bed.restart_without_permissions()
+    bed.group("staff", exactMembers=True, **staff)
+    bed.run(120, step=30)
+    assert groups_of(bed, "tom") == {"chess"}
+
+
+def test_running_operator_still_applies_removals_that_other_namespaces_ask_for():
+    bed = RestrictedBed()
+    bed.group("staff", allowedNamespaces=[LOST])
+    bed.group("chess", LOST, allowedNamespaces=["team-a"])
+    bed.user("tom", LOST, groups=["staff"])
+    bed.user("ann", groups=["chess"])
+    bed.run(62, step=31)
+    assert (groups_of(bed, "tom"), groups_of(bed, "ann")) == ({"staff"}, {"chess"})
+    bed.is_forbidden = True
+    bed.group("staff")
+    bed.user("ann", groups=[])
+    bed.run(120, step=30)
+    assert (groups_of(bed, "tom"), groups_of(bed, "ann")) == (set(), set())

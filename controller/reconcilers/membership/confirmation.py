@@ -11,7 +11,7 @@ from typing import NamedTuple
 from controller.access.cacheview import Account, CacheView
 from controller.access.decision import decide_all
 from controller.access.gather import gather_facts
-from controller.access.specs import allows, group_name_of, included_groups, user_id_of
+from controller.access.specs import allows, group_name_of, user_id_of
 from controller.access.verdict import Cause, Decision, Verdict
 from controller.api import LLDAP_GROUP, LLDAP_MEMBERSHIP, LLDAP_USER
 from controller.api.names import USER_LABEL
@@ -26,6 +26,7 @@ from controller.ownership.formerowner import former_owner, was_of_namespace
 from controller.ownership.ownerattribute import OwnerAttribute, parse_owner
 from controller.process.clock import Clock
 from controller.reconcilers.common.locks import KeyedLocks
+from informers import StatusError, StatusKind
 from lldap import Group
 
 # A list of a namespace's LldapMemberships is reused for up to this long, so that an edit that
@@ -83,7 +84,7 @@ class Confirmation:
         sources = (source, *(each.source for each in decision.evaluations), account.owner, group)
         objects = list({each.uid: each for each in sources if each}.values())
         for each in objects:
-            self.raise_if_changed(each)
+            self._raise_if_outdated(each, decision)
         if decision.cause not in _WITHOUT_LIST:
             for entry in (account.user, decision.group):
                 self._raise_if_returning(view, entry)
@@ -113,6 +114,21 @@ class Confirmation:
         if (is_paused(now), in_dry_run(now)) != (is_paused(cached), in_dry_run(cached)):
             raise StaleObject
 
+    def _raise_if_outdated(self, cached: Resource, decision: Decision) -> None:
+        """Call `raise_if_changed` for one of the objects on which a removal is based.
+
+        A removal that one namespace asks for does not wait for the operator's permissions in
+        another namespace, which may have been deleted.
+        """
+        try:
+            self.raise_if_changed(cached)
+        except StatusError as error:
+            source = decision.source
+            is_elsewhere = source is not None and cached.namespace != source.namespace
+            may_skip = is_elsewhere and decision.cause is not Cause.NOT_EXACT
+            if error.kind is not StatusKind.FORBIDDEN or not may_skip:
+                raise
+
     def _raise_if_unlisted(self, view: CacheView, account: Account, group: Group) -> None:
         """Raise ReasonedError if a namespace that cannot be listed may declare this member.
 
@@ -123,7 +139,11 @@ class Confirmation:
         owner = view.owner(group)
         if not unlisted or owner is None:
             return
-        included = view.groups(account.group_ids) if included_groups(owner) else []
+        included = [
+            each
+            for each in view.groups(account.group_ids)
+            if owner.uid in {above.uid for above in self._cache.groups_above([name_of(each)])}
+        ]
         entries: list[Entry] = [account.user, *included]
         owners = (parse_owner(each.attributes) for each in entries)
         involved = {each.namespace for each in owners if isinstance(each, OwnerAttribute)}
