@@ -7,6 +7,7 @@ PostgreSQL does not.
 """
 
 from collections.abc import Sequence
+from dataclasses import replace
 from functools import partial
 from typing import Any
 
@@ -52,6 +53,12 @@ class AccountStateReader:
         document = documents.USERS_WITHOUT_ATTRIBUTES
         data = self._session.graphql(document, {"filters": wanted}, Asked("directory"))
         return understood("directory", partial(responses.listed_users, lists=["users"]), data)
+
+    def ids_matching(self, wanted: dict[str, Any] | None) -> list[str]:
+        """List only the ids of the users that `matching` would list, which costs lldap less."""
+        document = replace(documents.USER_IDS, min_seconds=documents.DIRECTORY_SECONDS)
+        data = self._session.graphql(document, {"filters": wanted}, Asked("directory"))
+        return understood("directory", responses.ids, data.get("users"))
 
 
 def _with_same_date(user: User) -> dict[str, Any]:

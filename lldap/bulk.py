@@ -179,7 +179,7 @@ class BulkReader:
         sized = set() if self._distrusts_sizes else unread & self._ids
         users = [*read, *self.users(sorted(sized))]
         users += self._unsized_users(sorted(unread - sized), beside=len(users))
-        found = search(self._states.matching, users, groups)
+        found = search(self._states, users, groups)
         users += self._unsized_users(found, beside=len(users))
         return self._groups_and_schema(), users
 

@@ -27,10 +27,11 @@ result therefore never shows that an account is gone. Only a request by id does.
 
 import math
 from collections import Counter
-from collections.abc import Callable, Collection, Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from itertools import chain
 from typing import Any
 
+from lldap.accountstates import AccountStateReader
 from lldap.responses import ListedUser
 
 EXCLUDED_IDS = 1_000
@@ -49,7 +50,7 @@ _COST_OF_GROUP = 1 / 40
 # so that it meets groups that were created together, as in an import.
 _SAMPLED_GROUPS = 8
 # Beside the sample, it searches the groups that seem largest. It takes only a few of them until it
-# has seen _MANY_ACCOUNTS, and one more group for every _ACCOUNTS_FOR_GROUP accounts that it finds.
+# has seen _MANY_ACCOUNTS, and more than _MANY_GROUPS only if each finds _ACCOUNTS_FOR_GROUP.
 _FEW_GROUPS = 4
 _MANY_GROUPS = 24
 _MANY_ACCOUNTS = 100
@@ -64,20 +65,21 @@ Filter = dict[str, Any]
 
 
 def search(
-    list_users: Callable[[Filter | None], Iterable[ListedUser]],
+    lister: AccountStateReader,
     read: Iterable[ListedUser],
     groups: Collection[int] = (),
 ) -> list[str]:
     """Return the ids of the accounts that are not in `read`.
 
-    `list_users` sends one request. `groups` holds the groups that may have many unknown members.
+    `groups` holds the groups that may have many unknown members.
     """
     state = _Search(read, groups)
     while (group := state.next_group()) is not None:
-        state.add(list_users(state.unseen_members(group)))
+        state.add(lister.matching(state.unseen_members(group)))
         state.searched.add(group)
-    state.add(list_users(state.unseen_accounts()))
-    return state.found
+    # The last list may be long, and its accounts' groups are not needed.
+    rest = lister.ids_matching(state.unseen_accounts())
+    return state.found + [user for user in rest if not state.has_seen(user)]
 
 
 class _Search:
@@ -100,6 +102,10 @@ class _Search:
         self._seen |= new
         self.found += new
 
+    def has_seen(self, user: str) -> bool:
+        """Return whether the account with this id was read or found."""
+        return user in self._seen
+
     def next_group(self) -> int | None:
         """Return the group to search next, or None if the remaining accounts come next."""
         return self._group_with_unknown_members() or self._group_to_exclude()
@@ -114,8 +120,8 @@ class _Search:
             return None
         sizes = Counter(chain.from_iterable(self._seen.values()))
         by_size = sorted(waiting, key=lambda group: (sizes[group], -group))
-        allowed = _FEW_GROUPS if len(self._seen) < _MANY_ACCOUNTS else _MANY_GROUPS
-        allowed += len(self.found) // _ACCOUNTS_FOR_GROUP
+        at_least = _FEW_GROUPS if len(self._seen) < _MANY_ACCOUNTS else _MANY_GROUPS
+        allowed = max(at_least, len(self.found) // _ACCOUNTS_FOR_GROUP)
         left = allowed - len(self.searched - self._sample)
         chosen = self._sample.union(by_size[-left:] if left > 0 else ())
         return next((group for group in by_size if group in chosen), None)
