@@ -92,7 +92,7 @@ def test_deleting_and_reapplying_manifest_folder_leaves_lldap_unchanged(site, fo
 
 def delete_person(site, seconds):
     site.type(f"kubectl delete -f {PERSON} --wait=false")
-    assert "its password is destroyed at" in site.type(DOCTOR, 1)
+    assert "its password is destroyed at" in site.type(DOCTOR)
     assert "recycle bin: its password is destroyed at" in str(site.events.seen)
     site.wait(seconds)
 
