@@ -67,13 +67,23 @@ def check_logins(site: Inventory, findings: DoctorFindings) -> None:
 def _is_first_admin(directory: Directory, settings: Settings) -> bool:
     """Return whether the operator uses the account that lldap created at its first start.
 
-    That account is called `admin` by default. Under any other name, it is as old as lldap_admin.
+    That account is called `admin` by default. Under any other name, it is the oldest account, and
+    about as old as lldap_admin. The second condition matters if the first account was deleted.
     """
-    own = [each for each in directory.users if each.id == settings.own_user]
-    admins = [each for each in directory.groups if each.display_name == LLDAP_ADMIN]
-    entries: list[User | Group] = [*own, *admins]
-    dates = [datetime.datetime.fromisoformat(each.creation_date) for each in entries]
-    return settings.own_user == "admin" or max(dates) - min(dates) < datetime.timedelta(minutes=1)
+    if settings.own_user == "admin":
+        return True
+    oldest = min(directory.users, key=_created, default=None)
+    if oldest is None or oldest.id != settings.own_user:
+        return False
+    return any(
+        _created(oldest) - _created(each) < datetime.timedelta(minutes=1)
+        for each in directory.groups
+        if each.display_name == LLDAP_ADMIN
+    )
+
+
+def _created(entry: User | Group) -> datetime.datetime:
+    return datetime.datetime.fromisoformat(entry.creation_date)
 
 
 def _check_unapplied_lock_outs(site: Inventory, findings: DoctorFindings) -> None:
