@@ -36,6 +36,7 @@ def main() -> None:
     )
     parser.add_argument("--results", type=Path, help="default: build/benchmarks/PLAN[-COUNT].json")
     parser.add_argument("--of", choices=PLANS, default="targets", help="the plan for `page`")
+    parser.add_argument("--table", action="append", default=[], help="for `page`: only this table")
     arguments = parser.parse_args()
     name = arguments.of if arguments.plan == PAGE else arguments.plan
     suffix = f"-{arguments.count}" if arguments.count else ""
@@ -53,10 +54,10 @@ def main() -> None:
     print(*page.target_table(kept.runs), sep="\n")
     if failed:
         raise SystemExit(f"failed: {'; '.join(failed)}")
-    if not kept.runs:
+    if not kept.runs and arguments.plan == PAGE:
         parser.error(f"there are no results in {file}")
     if name == "targets" and (arguments.plan == PAGE or not (arguments.only or arguments.count)):
-        page.write_pages(ROOT / "docs", kept)
+        page.write_pages(ROOT / "docs", kept, arguments.table)
 
 
 def _plan(arguments: argparse.Namespace) -> list[Contest]:

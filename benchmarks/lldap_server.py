@@ -28,7 +28,7 @@ START_SECONDS = 60.0
 class Server:
     """A running lldap. `pid` is None if the benchmark did not start the server.
 
-    `ldap_port` and `database`, the SQLite file, are known only for a real lldap that it started.
+    `ldap_port` and `database_url` are known only for a real lldap that it started.
     """
 
     description: str
@@ -36,7 +36,7 @@ class Server:
     password: str = field(repr=False)
     pid: int | None = None
     ldap_port: int | None = None
-    database: Path | None = None
+    database_url: str | None = None
 
 
 def start_lldap(folder: Path) -> AbstractContextManager[Server]:
@@ -56,6 +56,13 @@ def start_logging_lldap(log: Path, *, is_verbose: bool) -> AbstractContextManage
     return _start_real(Path(servers), log, LLDAP_VERBOSE=str(is_verbose).lower())
 
 
+def start_real_lldap(database_url: str) -> AbstractContextManager[Server]:
+    """Start a real lldap on this database. Raises RuntimeError if there is none."""
+    if not (servers := os.environ.get(LLDAP_SERVERS)):
+        raise RuntimeError(f"another database can be measured only with {LLDAP_SERVERS}")
+    return _start_real(Path(servers), LLDAP_DATABASE_URL=database_url)
+
+
 @contextmanager
 def _start_real(servers: Path, log: Path = Path(os.devnull), **settings: str) -> Iterator[Server]:
     ports = free_ports(2)
@@ -68,7 +75,7 @@ def _start_real(servers: Path, log: Path = Path(os.devnull), **settings: str) ->
             try:
                 _wait_until_healthy(url)
                 description = f"{VERSION}, SQLite in memory"
-                database = Path(folder) / "users.db"
+                database = settings.get("LLDAP_DATABASE_URL", f"sqlite://{folder}/users.db")
                 yield Server(description, url, TEST_PASSWORD, server.pid, ports[1], database)
             finally:
                 server.kill()

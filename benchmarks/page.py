@@ -1,17 +1,18 @@
 """Writes the tables of docs/benchmarks.md and docs/performance.md, and the list of targets."""
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from pathlib import Path
 
 from benchmarks import (
     access,
     growth,
     guest,
+    lockouts,
     photos,
     planning,
     polling,
+    reading,
     rebuild,
-    release,
     settled,
     targets,
     validating,
@@ -37,6 +38,9 @@ _TIMED = (
     planning.SCENARIO,
 )
 _PER_USER = ("reconciles per object", "lldap calls per object", "API calls per object", SWITCHES)
+_WAITS = (waits.AT_START, waits.LATER, waits.RESTART, waits.POLL, waits.UNDONE, waits.PEAK)
+_LOCK_OUTS = (lockouts.LOGIN, lockouts.SECONDS, lockouts.WAIT)
+_READS = (reading.FIRST_READ, reading.MARIADB, reading.POSTGRESQL)
 _IDLE = {
     polling.ANSWER: ("seconds until it is undone",),
     polling.ANSWER_WITH_PHOTOS: ("seconds until it is undone",),
@@ -48,43 +52,45 @@ _IDLE = {
 }
 
 
-def write_pages(docs: Path, kept: Kept) -> None:
-    """Put each figure into one table of the two pages. The words around the tables stay."""
+def write_pages(docs: Path, kept: Kept, only: Collection[str] = ()) -> None:
+    """Put each figure into one table of the two pages. The words around the tables stay.
+
+    If `only` names some tables, the other tables stay too.
+    """
     rows = medians(kept.runs)
 
     def of(*scenarios: str) -> list[Run]:
         return [row for each in scenarios for row in rows if row.scenario == each]
 
+    def own(*scenarios: str) -> list[Run]:
+        return [row for row in of(*scenarios) if row.contestant == "operator"]
+
     baselines = [row for row in of(*_COMPARED) if row.contestant != "operator"]
     changes = [row for row in rows if row.scenario.startswith(settled.ONE_CHANGE)]
     _replace_tables(
         docs / "performance.md",
+        only,
         speed=_table([row for row in of(*_TIMED) if row not in baselines], _COSTS, kept.runs),
+        waits=_table(own(*waits.SCENARIOS), _WAITS),
         idle=_idle_table(of(*_IDLE)),
     )
-    write_waits(docs, kept)
     _replace_tables(
         docs / "benchmarks.md",
+        only,
         baselines=_table(baselines, (*_COSTS, SWITCHES), kept.runs),
-        requests=_table([row for row in of(*_COMPARED) if row not in baselines], _PER_USER),
+        requests=_table(own(*_COMPARED), _PER_USER),
         change=_table(changes, ("p50 ms", "p99 ms")),
+        lockouts=_table(own(*lockouts.CPUS, lockouts.RATE_LIMIT), _LOCK_OUTS),
+        reads=_table(own(*_READS), (reading.LLDAP_CPU, reading.DATABASE_PEAK)),
         machine=["; ".join(f"{name}: {value}" for name, value in kept.about.items())],
     )
 
 
-def write_waits(docs: Path, kept: Kept) -> None:
-    """Write the LDAP client's waits, and their comparison with the last release."""
-    rows = [row for each in waits.SCENARIOS for row in medians(kept.runs) if row.scenario == each]
-    own = [row for row in rows if row.contestant != release.NAME]
-    released = [row for row in rows if row.contestant == release.NAME]
-    names = (waits.AT_START, waits.LATER, waits.RESTART, waits.POLL, waits.UNDONE, waits.PEAK)
-    _replace_tables(docs / "performance.md", waits=_table(own, names))
-    _replace_tables(docs / "benchmarks.md", waits=_table(released, names))
-
-
-def _replace_tables(path: Path, **tables: Iterable[str]) -> None:
+def _replace_tables(path: Path, only: Collection[str], **tables: Iterable[str]) -> None:
     text = path.read_text(encoding="utf-8")
     for name, lines in tables.items():
+        if only and name not in only:
+            continue
         begin, end = BEGIN.format(name), END.format(name)
         before, rest = text.split(begin)
         _, after = rest.split(end)

@@ -3,6 +3,7 @@
 import sys
 import time
 from collections.abc import Iterator
+from pathlib import Path
 
 from benchmarks import contestants, objects
 from benchmarks.bed import BenchmarkBed
@@ -65,7 +66,7 @@ def _adopt(made: Settled) -> dict[str, float]:
 
 
 def run_command(
-    bed: BenchmarkBed, namespace: str, arguments: list[str], proof: str
+    bed: BenchmarkBed, namespace: str, arguments: list[str], proof: str, tree: Path = ROOT
 ) -> dict[str, float]:
     """Run an `lldap-operator` command, and return its time, CPU time and peak memory.
 
@@ -79,10 +80,10 @@ def run_command(
         "LLDAP_CLUSTER_ID": objects.CLUSTER,
         "POD_NAMESPACE": "lldap-operator",
         "WATCH_NAMESPACES": f"{namespace},lldap-operator",
-        "PYTHONPATH": str(ROOT),
+        "PYTHONPATH": str(tree),
     }
     command = [sys.executable, "-m", "controller", *arguments]
-    with Process(command, bed.log(arguments[0]), environment) as process:
+    with Process(command, bed.log(arguments[0]), environment, tree) as process:
         values = _usage(process)
         while not process.ended and values["seconds"] < PATIENCE:
             values = {name: max(now, values[name]) for name, now in _usage(process).items()}

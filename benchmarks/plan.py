@@ -10,10 +10,12 @@ from benchmarks import (
     growth,
     guest,
     isolation,
+    lockouts,
     memory,
     photos,
     planning,
     polling,
+    reading,
     rebuild,
     release,
     settled,
@@ -81,6 +83,31 @@ def _targets(count: int) -> list[Contest]:
         Contest({guest.DISABLED: guest.disabled_people}, 5),
         Contest({guest.LOG: guest.log_growth}, guest.LOG_USERS),
         Contest({waits.NAME: partial(waits.run, smaller=(count * 3 // 10, 2 * count))}, 9 * count),
+        *_small_lldap(count),
+    ]
+
+
+def _small_lldap(count: int) -> list[Contest]:
+    """Return the contests that show what the operator asks of lldap and its database."""
+
+    def limited(scenario: str, people: int) -> Contest:
+        size = max(2, people * count // 1_000)
+        return Contest({scenario: partial(lockouts.with_cpu_limit, scenario)}, size)
+
+    def first_read(size: int, groups: int) -> Contest:
+        return Contest({reading.FIRST_READ: partial(reading.first_read, groups=groups)}, size)
+
+    return [
+        *(limited(each, 30) for each in (lockouts.DISABLED, lockouts.EXPIRED, lockouts.DELETED)),
+        limited(lockouts.SMALLEST, 10),
+        Contest({lockouts.RATE_LIMIT: lockouts.behind_rate_limit}, max(2, count // 50)),
+        first_read(2 * count, max(3, count // 2)),
+        first_read(9 * count, max(3, 2 * count)),
+        *(
+            Contest({each: partial(reading.database_memory, each)}, 9 * count)
+            for each in (reading.MARIADB, reading.POSTGRESQL)
+        ),
+        Contest({waits.COMPARED: waits.compare}, 2 * count),
     ]
 
 

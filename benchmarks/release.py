@@ -1,4 +1,4 @@
-"""The last release as a baseline, taken from the Git history."""
+"""Earlier releases as baselines, taken from the Git history."""
 
 import compileall
 import functools
@@ -17,19 +17,31 @@ NAME = f"version {LAST_VERSION.removesuffix('.0')}"
 OPTIONS_COMMIT = COMMITS["0.2.0"]  # The last release that imported everything for an option.
 OPTIONS_NAME = "version 0.2"
 OPTIONS = ("--version", "--help")
+# Some targets are relative to these two releases, whichever release is the last.
+V0_9 = "version 0.9"
+V0_10 = "version 0.10"
+_FIXED_COMMITS = {V0_9: COMMITS["0.9.0"], V0_10: "6294f88e"}
 
 
 @functools.cache
 def checkout(commit: str = COMMIT) -> Path:
     """Unpack and compile the release, and return its folder. Raises RuntimeError."""
+    folder = ROOT / "build" / "benchmarks" / commit
+    if (unpacked := folder / ".unpacked").exists():
+        return folder
     archive = subprocess.run(["git", "archive", commit], cwd=ROOT, capture_output=True, check=False)
     if archive.returncode:
         raise RuntimeError(f"the Git history lacks {commit}: run `git fetch --unshallow`")
-    folder = ROOT / "build" / "benchmarks" / commit
     folder.mkdir(parents=True, exist_ok=True)
     subprocess.run(["tar", "-x", "--exclude=test_*"], cwd=folder, input=archive.stdout, check=True)
     compileall.compile_dir(folder, quiet=1)
+    unpacked.touch()
     return folder
+
+
+def trees(*releases: str) -> dict[str, Path]:
+    """Return the folder of this version and of each named release, by the contestant's name."""
+    return {"operator": ROOT} | {name: checkout(_FIXED_COMMITS[name]) for name in releases}
 
 
 def run_option(option: str, _bed: object, _size: int) -> Iterator[Run]:

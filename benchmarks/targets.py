@@ -9,8 +9,10 @@ from benchmarks import (
     calls,
     growth,
     guest,
+    lockouts,
     photos,
     polling,
+    reading,
     rebuild,
     release,
     settled,
@@ -64,18 +66,21 @@ def _last_growth(name: str) -> Figure:
     return lambda rows: _at(-1, _own(name))(rows) / _at(-2, _own(name))(rows)
 
 
-def _worst_against(peer: str, name: str) -> Figure:
-    return lambda rows: max(
-        _against(peer, name)([each for each in rows if each.size == row.size]) for row in rows
-    )
-
-
 def _most(name: str) -> Figure:
     return lambda rows: max(row.values[name] for row in rows)
 
 
 def _own(name: str, subject: str = "operator") -> Figure:
     return lambda rows: {row.contestant: row for row in rows}[subject].values[name]
+
+
+def _in_logins(name: str) -> Figure:
+    """Return the seconds of `name`, measured in the time that one login takes."""
+    return lambda rows: _own(name)(rows) / _own(lockouts.LOGIN)(rows)
+
+
+def _logins_each(rows: Sequence[Run]) -> float:
+    return _in_logins(lockouts.SECONDS)(rows) / rows[0].size
 
 
 _SIZES = "{large:,} against {small:,}"
@@ -170,30 +175,46 @@ GUEST = (
         polling.ANSWER_WITH_PHOTOS, "seconds to the answer", _most("seconds until it is undone"), 20
     ),
 )
-_MIDDLE = f"at the middle size, against {release.NAME}"
-_WITH_GROUPS = (waits.UNMANAGED, waits.MANAGED)
 WAITS = (
-    Target(
-        waits.UNMANAGED,
-        f"wait at the start, {_MIDDLE}",
-        _at(1, _against(release.NAME, waits.AT_START)),
-        0.1,
-    ),
-    *(
-        Target(each, f"wait in polls, {_MIDDLE}", _at(1, _against(release.NAME, waits.LATER)), 0.2)
-        for each in _WITH_GROUPS
-    ),
     *(
         Target(each, "wait in polls, largest against middle size", _last_growth(waits.LATER), 2)
-        for each in _WITH_GROUPS
+        for each in (waits.UNMANAGED, waits.MANAGED)
     ),
     *(
-        Target(each, f"{name}, against {release.NAME}", _worst_against(release.NAME, name), 1.2)
-        for each in _WITH_GROUPS
-        for name in (waits.RESTART, waits.UNDONE, waits.PEAK)
+        Target(waits.COMPARED, f"{name}, against {release.V0_10}", _against(release.V0_10, name), 1)
+        for name in (waits.AT_START, waits.LATER)
     ),
 )
-TARGETS = (*WAITS, *GUEST, *COSTS, *POLLING, *GROWTH)
+_TENTH_OF_CPU = (lockouts.DISABLED, lockouts.EXPIRED, lockouts.DELETED)
+SMALL_LLDAP = (
+    *(
+        Target(each, name, _own(name), 0)
+        for each in (*lockouts.CPUS, lockouts.RATE_LIMIT)
+        for name in (lockouts.LEFT, lockouts.IN_GROUP)
+    ),
+    *(Target(each, lockouts.TIMEOUTS, _own(lockouts.TIMEOUTS), 0) for each in _TENTH_OF_CPU),
+    *(Target(each, "logins' time for each person", _logins_each, 1.5) for each in _TENTH_OF_CPU),
+    *(
+        Target(each, "longest wait, in logins", _in_logins(lockouts.WAIT), 2)
+        for each in _TENTH_OF_CPU
+    ),
+    Target(lockouts.SMALLEST, lockouts.DOWN, _own(lockouts.DOWN), 0),
+    Target(lockouts.RATE_LIMIT, lockouts.FAILED_COMMANDS, _own(lockouts.FAILED_COMMANDS), 0),
+    *(
+        Target(
+            reading.FIRST_READ,
+            f"lldap's CPU with {size}, against {release.V0_9}",
+            _at(index, _against(release.V0_9, reading.LLDAP_CPU)),
+            1.5,
+        )
+        for index, size in enumerate(("{small:,}", "{large:,}"))
+    ),
+    *(
+        Target(each, reading.DATABASE_PEAK, _own(reading.DATABASE_PEAK), 256)
+        for each in (reading.MARIADB, reading.POSTGRESQL)
+    ),
+)
+TARGETS = (*SMALL_LLDAP, *WAITS, *GUEST, *COSTS, *POLLING, *GROWTH)
 
 
 def evaluate(

@@ -9,21 +9,25 @@ from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, contextmanager, suppress
 from pathlib import Path
+from urllib.parse import urlsplit
 
 from benchmarks import contestants, release, settled
 from benchmarks.bed import BenchmarkBed
-from benchmarks.contestants import Process, Start
+from benchmarks.contestants import Process
 from benchmarks.floor import GROUPS
+from benchmarks.lldap_server import ROOT
 from benchmarks.polling import INTERVAL
 from benchmarks.results import Run
 from benchmarks.seeding import seed_users
 from tests.e2e.reallldap.ldap import Ldap
+from tests.e2e.reallldap.sql import run_sql
 
 NAME = "waits of an LDAP client"
 UNMANAGED = "no LldapUsers"
 MANAGED = "an LldapUser for each account"
 UNGROUPED = "no LldapUsers and no groups"
 SCENARIOS = (UNMANAGED, MANAGED, UNGROUPED)
+COMPARED = "waits in 30 groups"
 
 AT_START = "longest wait at the start, ms"
 LATER = "longest wait in polls and resyncs, ms"
@@ -37,66 +41,87 @@ GROUP_COUNT = 30
 GROUPS_OF_ACCOUNT = 3
 # The number of polls, and of resyncs, in each run.
 READS = 2
-_STARTS: dict[str, Start] = {
-    "operator": contestants.operator,
-    release.NAME: contestants.released_operator,
-}
+# The number of turns that each version takes in a comparison, because a longest wait is noisy.
+TURNS = 3
 
 
 def run(bed: BenchmarkBed, size: int, *, smaller: Sequence[int] = ()) -> Iterator[Run]:
-    """Measure this version and the last release while lldap grows to `smaller` sizes and `size`.
+    """Measure this version while lldap grows to `smaller` sizes and `size`.
 
     Accounts without groups are measured at the size before the last, because lldap needs minutes
     to list 9,000 of them.
     """
-    if (database := bed.server.database) is None:
-        raise RuntimeError("the waits can be measured only with LLDAP_SERVERS")
+    managed, empty = _prepare(bed)
+    names: list[str] = []
+    for count in (*smaller, size):
+        names += _add_accounts(bed, managed, count - len(names))
+        if count in smaller[-1:]:
+            set_memberships(bed, [], GROUP_COUNT)
+            yield Run(UNGROUPED, "operator", count, _run(bed, ROOT, empty, 0))
+        set_memberships(bed, names, GROUP_COUNT)
+        yield Run(UNMANAGED, "operator", count, _run(bed, ROOT, empty, 0))
+        yield Run(MANAGED, "operator", count, _run(bed, ROOT, managed, count))
+
+
+def compare(bed: BenchmarkBed, size: int) -> Iterator[Run]:
+    """Let this version and version 0.10 take turns with `size` accounts that have no LldapUsers."""
+    managed, empty = _prepare(bed)
+    set_memberships(bed, _add_accounts(bed, managed, size), GROUP_COUNT)
+    for _ in range(TURNS):
+        for contestant, tree in release.trees(release.V0_10).items():
+            yield Run(COMPARED, contestant, size, _run(bed, tree, empty, 0))
+
+
+def _prepare(bed: BenchmarkBed) -> tuple[str, str]:
+    """Create the groups, and return a namespace for LldapUsers and one that stays empty."""
     bed.clean_lldap()
     bed.create_groups(bed.names(GROUP_COUNT, "g"))
-    managed = bed.namespace()
     empty = bed.namespace()
     with contestants.operator(bed, empty, "users") as process:
         settled.wait_until_settled(bed, process, 3)  # A first start creates three built-in groups.
-    names: list[str] = []
-    for count in (*smaller, size):
-        new = bed.names(count - len(names))
-        names += new
-        seed_users(bed, managed, new)
-        _add_first_names(database, new)
-        if count in smaller[-1:]:
-            _set_memberships(bed, database, [])
-            yield from _compare(UNGROUPED, bed, empty, count, 0)
-        _set_memberships(bed, database, names)
-        yield from _compare(UNMANAGED, bed, empty, count, 0)
-        yield from _compare(MANAGED, bed, managed, count, count)
+    return bed.namespace(), empty
 
 
-def _add_first_names(database: Path, names: list[str]) -> None:
-    """Give the accounts a second attribute beside their owner. SQL is much faster than GraphQL."""
-    # lldap stores a string after its length.
+def database_url(bed: BenchmarkBed) -> str:
+    """Return the URL of lldap's database. Raises RuntimeError for an lldap that is not ours."""
+    if bed.server.database_url is None:
+        raise RuntimeError("this scenario can be measured only with LLDAP_SERVERS")
+    return bed.server.database_url
+
+
+def _add_accounts(bed: BenchmarkBed, namespace: str, count: int) -> list[str]:
+    """Create LldapUsers and their accounts, which have a first name beside their owner."""
+    database = urlsplit(database_url(bed)).path
+    names = bed.names(count)
+    seed_users(bed, namespace, names)
+    # SQL is much faster than GraphQL. lldap stores a string after its length.
     rows = [(name, struct.pack("<Q", len(name)) + name.encode()) for name in names]
     with closing(sqlite3.connect(database)) as connection, connection:
         connection.executemany("INSERT INTO user_attributes VALUES (?, 'first_name', ?)", rows)
+    return names
 
 
-def _set_memberships(bed: BenchmarkBed, database: Path, names: list[str]) -> None:
-    """Put each named account into random groups, and all other accounts but the admin into none."""
+def set_memberships(bed: BenchmarkBed, names: list[str], groups: int) -> None:
+    """Put each named account into three of the newest `groups` groups, chosen at random.
+
+    All other accounts but the admin leave their groups.
+    """
     with bed.directory() as lldap:
-        groups = sorted(group["id"] for group in lldap.graphql(GROUPS)["groups"])[-GROUP_COUNT:]
+        ids = sorted(group["id"] for group in lldap.graphql(GROUPS)["groups"])[-groups:]
     seeded = random.Random(0)
-    rows = [(name, group) for name in names for group in seeded.sample(groups, GROUPS_OF_ACCOUNT)]
-    with closing(sqlite3.connect(database)) as connection, connection:
-        connection.execute("DELETE FROM memberships WHERE user_id != 'admin'")
-        connection.executemany("INSERT INTO memberships (user_id, group_id) VALUES (?, ?)", rows)
+    rows = [f"('{name}', {id_})" for name in names for id_ in seeded.sample(ids, GROUPS_OF_ACCOUNT)]
+    script = "DELETE FROM memberships WHERE user_id != 'admin';"
+    if rows:
+        script += f"INSERT INTO memberships (user_id, group_id) VALUES {', '.join(rows)};"
+    run_sql(database_url(bed), script)
 
 
-def _compare(
-    scenario: str, bed: BenchmarkBed, namespace: str, accounts: int, objects: int
-) -> Iterator[Run]:
-    for contestant, start in _STARTS.items():
-        with _searching(bed) as waits, start(bed, namespace, "users") as process:
-            values = _measure(bed, process, objects, waits)
-        yield Run(scenario, contestant, accounts, values)
+def _run(bed: BenchmarkBed, tree: Path, namespace: str, objects: int) -> dict[str, float]:
+    with (
+        searching(bed) as waits,
+        contestants.operator(bed, namespace, "users", tree=tree) as process,
+    ):
+        return _measure(bed, process, objects, waits)
 
 
 def _measure(
@@ -121,7 +146,7 @@ def _measure(
 
 
 @contextmanager
-def _searching(bed: BenchmarkBed) -> Iterator[list[float]]:
+def searching(bed: BenchmarkBed) -> Iterator[list[float]]:
     """Search for one account every SEARCH_SECONDS, and yield the growing list of the durations."""
     waits: list[float] = []
     stop = threading.Event()
@@ -140,9 +165,9 @@ def _searching(bed: BenchmarkBed) -> Iterator[list[float]]:
     ):
         if not client.bind("admin", bed.password):
             raise RuntimeError("lldap refused the LDAP client's password")
-        searching = pool.submit(search, client)
+        running = pool.submit(search, client)
         try:
             yield waits
         finally:
             stop.set()
-        searching.result()
+        running.result()

@@ -7,7 +7,7 @@ from types import SimpleNamespace
 import pytest
 
 from benchmarks import __main__ as cli
-from benchmarks import growth, guest, memory, page, results, throughput
+from benchmarks import growth, guest, limits, lockouts, memory, page, results, throughput
 from benchmarks.bed import bed
 from benchmarks.lldap_server import LLDAP_URL, ROOT
 from benchmarks.plan import Contest
@@ -61,6 +61,32 @@ def test_write_pages_puts_each_result_on_a_single_page_and_removes_old_results(t
         f"| {guest.REFUSED} | {guest.LOGINS} | 35,000 |",
     }
     assert full[1] - empty[1] == {"| new users: kopf | 1,000 | 11 | 5 |  |  |"}
+
+
+def test_write_pages_leaves_the_other_tables_if_one_table_is_named(tmp_path):
+    for name in ("performance.md", "benchmarks.md"):
+        shutil.copy(ROOT / "docs" / name, tmp_path)
+    page.write_pages(tmp_path, Kept({}, RUNS), ["speed"])
+    assert "| new users | 1,000 | 10 | 4 |  |" in (tmp_path / "performance.md").read_text()
+    assert (tmp_path / "benchmarks.md").read_text() == (ROOT / "docs/benchmarks.md").read_text()
+
+
+def test_lock_out_targets_are_measured_in_the_time_of_a_login():
+    values = {lockouts.LOGIN: 2, lockouts.SECONDS: 120, lockouts.WAIT: 3}
+    lines = list(page.target_table([Run(lockouts.DISABLED, "operator", 30, values)]))
+    assert [line for line in lines if line.endswith(("yes |", "no** |"))] == [
+        "| 0.1 CPU, disabled | logins' time for each person | 2 | at most 1.5 | **no** |",
+        "| 0.1 CPU, disabled | longest wait, in logins | 1.5 | at most 2 | yes |",
+    ]
+
+
+def test_lock_outs_with_cpu_limit_are_left_out_if_no_cgroup_can_be_created(
+    monkeypatch, tmp_path, capsys
+):
+    monkeypatch.setattr(limits, "_CGROUPS", tmp_path / "missing")
+    servers = SimpleNamespace(server=SimpleNamespace(pid=1, ldap_port=3890))
+    assert list(lockouts.with_cpu_limit(lockouts.DISABLED, servers, 30)) == []
+    assert "left out, because this process cannot create a cgroup" in capsys.readouterr().err
 
 
 def test_write_pages_gives_the_range_of_a_time_that_was_measured_several_times(tmp_path):

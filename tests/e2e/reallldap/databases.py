@@ -1,6 +1,7 @@
 """Throw-away PostgreSQL and MariaDB servers on loopback, from Debian's packages.
 
 `make databases` installs them. Each function yields the URL of an empty database for lldap.
+The benchmarks use this module too, so it must not import pytest.
 """
 
 import os
@@ -8,11 +9,11 @@ import shutil
 import signal
 import socket
 import subprocess
+import time
 from contextlib import contextmanager
 from pathlib import Path
 
 from sandbox.controlplane import free_ports
-from tests.support.envtest import wait_until
 
 # Neither server runs as root.
 ACCOUNT = {"user": "nobody", "group": "nogroup", "extra_groups": []} if os.geteuid() == 0 else {}
@@ -44,7 +45,10 @@ def _serving(command, folder, is_ready, stop=signal.SIGKILL):
         subprocess.Popen(command, stdout=output, stderr=output, cwd=folder, **ACCOUNT) as server,
     ):
         try:
-            wait_until(lambda: server.poll() is not None or is_ready(), f"{command[0]} starts", 120)
+            deadline = time.monotonic() + 120
+            while server.poll() is None and not is_ready():
+                assert time.monotonic() < deadline, f"{command[0]} did not start"
+                time.sleep(0.1)
             assert server.poll() is None, log.read_text()
             yield
         finally:
@@ -57,7 +61,7 @@ def sqlite(folder):
 
 
 @contextmanager
-def postgresql(folder):
+def postgresql(folder, *arguments):
     data, (port,) = folder / "postgresql", free_ports(1)
     _data_folder(data)
     options = ["--username=lldap", "--auth=trust", "--encoding=UTF8", "--locale=C.UTF-8"]
@@ -65,7 +69,7 @@ def postgresql(folder):
     subprocess.run(initdb, stdout=subprocess.DEVNULL, cwd=folder, check=True, **ACCOUNT)
     address = ["-h", "127.0.0.1", "-p", str(port)]
     ready = [_program("pg_isready"), "--quiet", "--username=lldap", *address]
-    command = [_program("postgres"), "-D", data, "-F", "-k", "", *address]
+    command = [_program("postgres"), "-D", data, "-F", "-k", "", *address, *arguments]
 
     def is_ready():
         return subprocess.run(ready, check=False).returncode == 0

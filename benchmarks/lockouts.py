@@ -1,0 +1,206 @@
+"""Measures lock-outs in an lldap that has little CPU, or that is behind a rate limit."""
+
+import copy
+import sys
+import time
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from datetime import UTC, datetime
+from pathlib import Path
+
+from benchmarks import contestants, limits, objects, release, waits
+from benchmarks.bare import MERGE_PATCH, LldapConnection
+from benchmarks.bed import BenchmarkBed
+from benchmarks.contestants import CALLS, Process
+from benchmarks.growth import TIMEOUT_SECONDS
+from benchmarks.objects import Object, collection
+from benchmarks.photos import run_command
+from benchmarks.results import Run
+from benchmarks.watch import Watch
+
+DISABLED = "0.1 CPU, disabled"
+EXPIRED = "0.1 CPU, expired"
+DELETED = "0.1 CPU, confirmed deletions"
+SMALLEST = "0.05 CPU, disabled"
+CPUS = {DISABLED: 0.1, EXPIRED: 0.1, DELETED: 0.1, SMALLEST: 0.05}
+RATE_LIMIT = "rate limit"
+
+LOGIN = "one login, s"
+SECONDS = "seconds"
+LEFT = "not locked out"
+IN_GROUP = "still in their group"
+TIMEOUTS = "requests that timed out"
+DOWN = "times that lldap counted as down"
+WAIT = "longest wait of an LDAP search, s"
+FAILED_COMMANDS = "failures of `doctor` and `access`"
+
+# A version that has not locked everybody out after this many seconds is stopped.
+PATIENCE = 200.0
+LOGINS = 3
+GROUPS = 30
+# The expiry is this far ahead, so that the operator has seen all objects by then.
+EXPIRY_SECONDS = 15
+_HELD = "lldap_operator_held_deletions"
+_PENDING = "lldap_operator_pending_lockouts"
+_HOLD_DELETIONS = (
+    "--lldap-recycle-bin-seconds=86400",
+    "--lldap-deletion-delay-seconds=3600",
+    "--lldap-mass-deletion-threshold=2",
+)
+
+
+def with_cpu_limit(scenario: str, bed: BenchmarkBed, size: int) -> Iterator[Run]:
+    """Lock out `size` people at once, who each have a password and a group."""
+    if bed.server.ldap_port is None or bed.server.pid is None:
+        raise RuntimeError("a CPU limit can be measured only with LLDAP_SERVERS")
+    if not limits.can_limit_cpu():
+        print(f"{scenario}: left out, because this process cannot create a cgroup", file=sys.stderr)
+        return
+    options = _HOLD_DELETIONS if scenario == DELETED else ()
+    for contestant, tree in release.trees(release.V0_10).items():
+        with _people(bed, size, tree, options) as (namespace, names, process):
+            if scenario == DELETED:
+                _delete(bed, namespace, names)
+            with waits.searching(bed) as searches, limits.cpu_limit(bed.server.pid, CPUS[scenario]):
+                values = {LOGIN: _login_seconds(bed)}
+                earlier = len(searches)
+                with _locking_out(scenario, bed, namespace, names, tree) as (began, count_left):
+                    values |= _wait(count_left, began)
+                values |= _failures(bed, process)
+            values[WAIT] = max(searches[earlier:])
+        values[IN_GROUP] = _count_in_groups(bed, names)
+        yield Run(scenario, contestant, size, values)
+
+
+def behind_rate_limit(bed: BenchmarkBed, size: int) -> Iterator[Run]:
+    """Start the operator while one of `size` people is to be disabled. Then run two commands."""
+    for contestant, tree in release.trees(release.V0_10).items():
+        with _people(bed, size, tree, ()) as (namespace, names, _):
+            bed.create_groups(bed.names(GROUPS - 1, "g"))
+        with _counting_left(bed, namespace, 1) as count_left, _proxied(bed) as proxied:
+            _patch(bed, namespace, names[:1], {"disabled": True})
+            with contestants.operator(proxied, namespace, "mixed", tree=tree) as process:
+                values = _wait(count_left, process.started)
+        values[IN_GROUP] = _count_in_groups(bed, names[:1])
+        values[FAILED_COMMANDS] = 0
+        proofs = {"doctor": f"reads {size + 1} users", "access": f"{namespace}/{names[-1]}"}
+        for command, proof in proofs.items():
+            with _proxied(bed) as proxied:
+                try:
+                    run_command(proxied, namespace, [command], proof, tree)
+                except RuntimeError:
+                    values[FAILED_COMMANDS] += 1
+        yield Run(RATE_LIMIT, contestant, size, values)
+
+
+@contextmanager
+def _people(
+    bed: BenchmarkBed, size: int, tree: Path, options: tuple[str, ...]
+) -> Iterator[tuple[str, list[str], Process]]:
+    """Let an operator create people in an empty lldap, and yield their namespace and names."""
+    bed.clean_lldap()
+    namespace = bed.namespace()
+    names = bed.names(size)
+    group = bed.names(1, "g")
+    users = objects.users(names, passwords=True)
+    for user in users:
+        user["spec"]["groups"] = group
+    bed.create(namespace, objects.groups(group) + objects.secrets(names) + users)
+    with (
+        Watch(bed.api, namespace, "LldapUser", expected=size) as accounts,
+        Watch(bed.api, namespace, "LldapMembership", expected=size) as members,
+        contestants.operator(bed, namespace, "mixed", options, tree) as process,
+    ):
+        accounts.wait(TIMEOUT_SECONDS, check=process.check)
+        members.wait(TIMEOUT_SECONDS, check=process.check)
+        process.wait_until_idle(TIMEOUT_SECONDS)
+        yield namespace, names, process
+
+
+@contextmanager
+def _proxied(bed: BenchmarkBed) -> Iterator[BenchmarkBed]:
+    with limits.rate_limit(bed.lldap, per_minute=60, burst=20) as url:
+        proxied = copy.copy(bed)
+        proxied.lldap = url
+        yield proxied
+
+
+def _login_seconds(bed: BenchmarkBed) -> float:
+    began = time.monotonic()
+    for _ in range(LOGINS):
+        LldapConnection(bed.lldap, bed.password).close()
+    return (time.monotonic() - began) / LOGINS
+
+
+def _patch(bed: BenchmarkBed, namespace: str, names: list[str], spec: Object) -> None:
+    path = collection(namespace, "LldapUser")
+    objects.in_parallel(
+        bed.api,
+        names,
+        lambda api, name: api.call("PATCH", f"{path}/{name}", {"spec": spec}, MERGE_PATCH),
+    )
+
+
+def _delete(bed: BenchmarkBed, namespace: str, names: list[str]) -> None:
+    """Delete the LldapUsers, and wait until the operator holds all these deletions."""
+    with bed.api() as api:
+        api.call("DELETE", collection(namespace, "LldapUser"))
+    if _wait(lambda: len(names) - contestants.metrics(bed)[_HELD], time.monotonic())[LEFT]:
+        raise RuntimeError("the operator did not hold the deletions")
+
+
+@contextmanager
+def _locking_out(
+    scenario: str, bed: BenchmarkBed, namespace: str, names: list[str], tree: Path
+) -> Iterator[tuple[float, Callable[[], float]]]:
+    """End the people's access. Yield the time of that, and a function that counts who is left."""
+    began = time.monotonic()
+    if scenario == DELETED:
+        run_command(bed, namespace, ["deletions", "--confirm-all"], "is being disabled now", tree)
+        yield began, lambda: sum(map(contestants.metrics(bed).__getitem__, (_HELD, _PENDING)))
+        return
+    with _counting_left(bed, namespace, len(names)) as count_left:
+        if scenario == EXPIRED:
+            expiry = datetime.fromtimestamp(round(time.time()) + EXPIRY_SECONDS, UTC)
+            began += EXPIRY_SECONDS
+            _patch(bed, namespace, names, {"expiresAt": expiry.isoformat()})
+        else:
+            _patch(bed, namespace, names, {"disabled": True})
+        yield began, count_left
+
+
+@contextmanager
+def _counting_left(bed: BenchmarkBed, namespace: str, size: int) -> Iterator[Callable[[], float]]:
+    """Yield a function that counts how many of `size` LldapUsers do not report a lock-out yet."""
+
+    def is_locked_out(_event: str, user: Object) -> bool:
+        return any(
+            each["type"] == "Ready" and each["reason"] in {"Disabled", "Expired"}
+            for each in user.get("status", {}).get("conditions", ())
+        )
+
+    with Watch(bed.api, namespace, "LldapUser", done=is_locked_out) as watch:
+        yield lambda: size - len(watch.done)
+
+
+def _wait(count_left: Callable[[], float], began: float) -> dict[str, float]:
+    while (left := count_left()) and time.monotonic() < began + PATIENCE:
+        time.sleep(0.25)
+    return {SECONDS: time.monotonic() - began, LEFT: left}
+
+
+def _failures(bed: BenchmarkBed, process: Process) -> dict[str, float]:
+    found = contestants.metrics(bed)
+    lost = ('"OutcomeUnknown"', '"ConnectionFailed"')
+    # The operator logs this line when it starts, and again at the end of each outage.
+    recoveries = process.log.read_text().count("lldap can be used") - 1
+    return {
+        TIMEOUTS: contestants.total(found, CALLS) - contestants.total(found, CALLS, *lost),
+        DOWN: recoveries + 1 - found["lldap_operator_gate_open"],
+    }
+
+
+def _count_in_groups(bed: BenchmarkBed, names: list[str]) -> int:
+    with bed.directory() as lldap:
+        users = lldap.graphql("{ users { id groups { id } } }")["users"]
+    return sum(bool(user["groups"]) for user in users if user["id"] in names)
