@@ -83,7 +83,6 @@ def test_users_guide_adopts_disables_enables_and_deletes_as_it_says(tmp_path):
         assert members_of(bed, "support") == {"dave", "erin"}
         first = password_in(bed, "carol-password")
         assert can_log_in(bed, "carol", first)
-        assert_nothing_needs_attention(reader)
 
         reader.go(USERS, start="## Disable a user", stop="## Enable a user again")
         assert not can_log_in(bed, "carol", first)
@@ -97,6 +96,7 @@ def test_users_guide_adopts_disables_enables_and_deletes_as_it_says(tmp_path):
         assert "carol" not in accounts(bed)
         assert accounts(bed)["bob"] == bob
         assert can_log_in(bed, "bob", own_password("bob"))
+        assert_nothing_needs_attention(reader)
 
 
 @pytest.mark.parametrize(
