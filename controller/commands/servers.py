@@ -302,7 +302,8 @@ def open_servers(flags: Mapping[str, Any]) -> Iterator[Servers]:
     with ExitStack() as stack:
         clock = SystemClock()
         progress = None
-        reads_keyboard = "-" in (*flags.get("paths", ()), *(flags.get("filename") or ()))
+        files = (*flags.get("paths", ()), *(flags.get("filename") or ()), flags.get("from_csv"))
+        reads_keyboard = "-" in files
         if colour.can_draw(sys.stderr, os.environ) and not (reads_keyboard and os.isatty(0)):
             progress = Progress(flags["command"], sys.stderr, clock)
             stack.enter_context(progress.shown())
