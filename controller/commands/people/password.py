@@ -9,8 +9,10 @@ from controller.commands.reading.peoplelist import read_people
 from controller.commands.refusals import ERROR, Batch, RefusedError, reporting
 from controller.commands.servers import Servers
 from controller.commands.terminal.output import say
-from controller.commands.terminal.text import table
-from lldap.names import user_key
+from controller.commands.terminal.text import quoted, table
+from controller.harness import Resource
+from controller.ownership.entries import lldap_name_of
+from lldap.names import email_key, user_key
 
 
 @reporting
@@ -21,34 +23,50 @@ def main(arguments: argparse.Namespace, servers: Servers) -> int:
     a CSV file, print a table. If one account's password cannot be printed, report that and go on
     with the rest.
     """
-    names = arguments.names
+    # Pairs of a username and the address that the list gives, which is "" without a list.
+    people = [(user_key(name), "") for name in arguments.names]
     if arguments.from_csv:
         listed = read_people(arguments.from_csv)
         if listed.mistakes:
             listed.print_mistakes()
             return ERROR
-        names = [each.fields["username"] for each in listed.people]
+        people = [(user_key(e.fields["username"]), e.fields["email"]) for e in listed.people]
     users = Users(servers)
     if len(arguments.names) == 1:
-        say(_read_password(servers, users, arguments.names[0]))
+        say(_read_password(servers, users, users.find(arguments.names[0])))
         return 0
 
     rows: list[tuple[str, str]] = []
 
-    def add_row(username: str) -> None:
-        rows.append((username, _read_password(servers, users, username)))
+    def add_row(person: tuple[str, str]) -> None:
+        username, address = person
+        user = users.find(username)
+        if address:
+            _require_address(user, address)
+        rows.append((username, _read_password(servers, users, user)))
 
     batch = Batch()
-    batch.each(add_row, dict.fromkeys(map(user_key, names)))
+    batch.each(add_row, dict.fromkeys(people))
     if rows:
         for line in table([("USERNAME", "PASSWORD"), *rows]):
             say(line)
     return batch.code
 
 
-def _read_password(servers: Servers, users: Users, username: str) -> str:
+def _require_address(user: Resource, address: str) -> None:
+    """Raise RefusedError unless the LldapUser has the address that the list gives.
+
+    Otherwise a new person whose username is taken would be handed the password of its holder.
+    """
+    if email_key(user.spec.get("email", "")) != email_key(address):
+        raise RefusedError(
+            f"LldapUser {user.key} has the username {lldap_name_of(user)}, but not the address "
+            f"{quoted(address)}, so it may belong to another person. Correct that row of the list"
+        )
+
+
+def _read_password(servers: Servers, users: Users, user: Resource) -> str:
     """Return the account's generated password once it works. Raises RefusedError."""
-    user = users.find(username)
     password = wait_for_password(servers, users, user)
     is_first = user.spec.get("passwordPolicy") == PasswordPolicy.GENERATE_ONCE
     if is_first and users.accounts.has_replaced_first_password(user):

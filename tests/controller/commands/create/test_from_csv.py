@@ -49,6 +49,16 @@ def test_list_leads_to_working_first_passwords_and_can_be_run_again_when_longer(
     assert set(cli_bed.web_ui.members("chess")) == {"erin", "gina"}
 
 
+def test_password_of_a_namesake_with_another_address_is_not_printed(cli_bed):
+    save("erin,e@example.org", "finn,f@example.org")
+    cli_bed.must(CREATE)
+    cli_bed.apply()
+    save("erin,another@example.org", "finn,F@example.org")
+    code, out, err = cli_bed.run("password --from-csv people.csv")
+    assert (code, [line.split()[0] for line in out.splitlines()[1:]]) == (1, ["finn"])
+    assert 'people/erin has the username erin, but not the address "another@example.org"' in err
+
+
 def test_row_gives_manifest_of_create_user_with_its_further_fields_as_text(admin):
     flags = "--group all -n team --dry-run=client"
     single = admin.run(f"create user 007 --email a@example.org {flags}").out
