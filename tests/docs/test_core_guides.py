@@ -80,7 +80,7 @@ def test_users_guide_adopts_disables_enables_and_deletes_as_it_says(tmp_path):
         reader.go(USERS, stop="## Disable a user")
         carol = accounts(bed)["carol"]
         assert can_log_in(bed, "dave", password_in(bed, "dave-password"))
-        assert members_of(bed, "support") == {"dave", "erin"}
+        assert members_of(bed, "support") == {"dave", "emma"}
         first = password_in(bed, "carol-password")
         assert can_log_in(bed, "carol", first)
 
