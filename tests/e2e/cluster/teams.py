@@ -280,6 +280,7 @@ class TeamSteps:
         return "ben logs in until the deletion is confirmed; purge frees his username"
 
     def uninstall(self):
+        self._place.kubectl("delete", "--ignore-not-found", "-f", "-", text=PREFIXES)
         self._operator.uninstall_backwards()
         self._place.kubectl("delete", "namespace", NAME, "people", "lldap", *TEAMS)
         self._place.free_volume()
