@@ -12,7 +12,8 @@ INSTANCE_LABEL = "lldap-operator.lukidoescode.com/lldap-instance"
 
 
 def our_objects(block):
-    documents = yaml.safe_load_all(block.text)
+    # Other blocks may be parts of a file, which are not valid YAML on their own.
+    documents = yaml.safe_load_all(block.text) if API_VERSION in block.text else ()
     return [each for each in documents if each and each.get("apiVersion") == API_VERSION]
 
 

@@ -83,7 +83,8 @@ def site(request):
         for name in ("ann", "sam", "eve", "boss"):
             admin.make_user(name, f"{name}@example.org")
         admin.add("boss", 1)
-        admin.make_group("family", "ann", "sam", "eve")
+        for group in ("family", "films"):
+            admin.make_group(group, "ann", "sam", "eve")
         install(bed, LLDAP_LDAP_URL=f"ldap://127.0.0.1:{port}", LLDAP_BASE_DN=BASE)
         apply_text(bed, manifests_of_authelia())
         bed.run(3)
@@ -143,7 +144,8 @@ def test_documented_ldap_filters_exclude_disabled_expired_and_deleted_users(site
     bed, application, _ = site
     people = {"ann", "sam", "eve", "dan"}
     bed.group("family", "people")
-    bed.user("dan", "people", groups=["family"])
+    bed.group("films", "people")
+    bed.user("dan", "people", groups=["family", "films"])
     bed.run(5)
 
     def found():

@@ -89,7 +89,7 @@ def test_non_leader_replica_can_read_and_post_events_but_not_write_status(enviro
     kube = operator.kube
     with pytest.raises(NotLeader):
         kube.apply_status(USER, {})
-    assert operator._deps.session._before_write == made._elector.check_lease
+    assert operator._deps.session._sender._before_write == made._elector.check_lease
     assert requests_of(server) == []
     # A replica does not need to be the leader to read objects or to post events.
     kube.namespace("lldap-operator")
