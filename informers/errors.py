@@ -161,16 +161,18 @@ class StatusError(ApiFailure):
     @property
     def is_secret_write(self) -> bool:
         """Whether the request changes a Secret, so that `message` could quote the Secret's data."""
-        return bool(_SECRET_WRITE.match(self.request))
+        return bool(_SECRET_REQUEST.match(self.request)) and not self.request.startswith("GET ")
 
     @property
     def quotable_message(self) -> str:
         """The server's message, or "" if it must not appear in a status, an event or a log.
 
         The API server, a policy or a webhook can copy a Secret's data into the message about a
-        write of that Secret. A read sends no data and passes no admission control.
+        request for that Secret. Only a read that is refused or finds nothing is safe, because the
+        API server has no data then.
         """
-        return "" if self.is_secret_write else self.message
+        is_empty_read = self.request.startswith("GET ") and self.code in {401, 403, 404}
+        return "" if _SECRET_REQUEST.match(self.request) and not is_empty_read else self.message
 
     @property
     def kind(self) -> StatusKind:
@@ -211,7 +213,7 @@ _QUOTING = frozenset({400, 422})
 A message with another code, such as the 500 of a failed server-side apply, can quote values too.
 """
 
-_SECRET_WRITE = re.compile(r"(POST|PUT|PATCH|DELETE) /api/v1/namespaces/[^/]+/secrets(/|$)")
+_SECRET_REQUEST = re.compile(r"\w+ /api/v1/namespaces/[^/]+/secrets(/|$)")
 
 FORBIDDEN_PREFIX: Final = r"""(\S+ (".*?" )?is forbidden: )?"""
 """A regular expression for the words that the API server may put before the cause of a refusal."""

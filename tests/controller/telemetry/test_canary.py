@@ -174,6 +174,7 @@ SECRET_ANSWERS = {
     ),
     "400": lambda: status_that_quotes(400),
     "422": lambda: status_that_quotes(422),
+    "500": lambda: status_that_quotes(500),
     "text": lambda: RawResponse(200, {}, CANARY.encode()),
 }
 
