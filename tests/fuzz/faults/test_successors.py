@@ -145,7 +145,7 @@ def test_harness_lets_a_copy_inherit_a_retained_account_only_as_adopted(monkeypa
 
 def test_harness_lets_a_manifest_take_back_the_account_that_it_kept_for_a_successor():
     bed = FaultBed()
-    named = {"annotations": {SUCCESSOR_ANNOTATION: "team-b/alice"}}
+    named = {"annotations": {SUCCESSOR_ANNOTATION: "team-a/heir"}}
     bed.apply(USER, "alice", SPEC | {"deletionPolicy": "Retain"}, **named)
     bed.work(10)
     bed.delete(USER, "alice")
