@@ -49,10 +49,13 @@ _COST_OF_GROUP = 1 / 40
 # The first read searches a sample of this many groups. The sample is spread over the groups' ids,
 # so that it meets groups that were created together, as in an import.
 _SAMPLED_GROUPS = 8
-# Beside the sample, it searches the groups that seem largest. It takes only a few of them until it
-# has seen _MANY_ACCOUNTS, and more than _MANY_GROUPS only if each finds _ACCOUNTS_FOR_GROUP.
+# Beside the sample, it searches the groups that seem largest. It takes _MANY_GROUPS once it has
+# seen _MANY_ACCOUNTS, and otherwise _FEW_GROUPS. It also takes only those few among more than
+# _TOO_MANY_GROUPS, where further guesses would rarely hit a large group. Beyond these numbers, it
+# goes on only if each group finds _ACCOUNTS_FOR_GROUP.
 _FEW_GROUPS = 4
 _MANY_GROUPS = 24
+_TOO_MANY_GROUPS = 100
 _MANY_ACCOUNTS = 100
 _ACCOUNTS_FOR_GROUP = 50
 # The most alternatives in one `any`, because SQLite limits the depth of an expression to 1,000.
@@ -120,7 +123,8 @@ class _Search:
             return None
         sizes = Counter(chain.from_iterable(self._seen.values()))
         by_size = sorted(waiting, key=lambda group: (sizes[group], -group))
-        at_least = _FEW_GROUPS if len(self._seen) < _MANY_ACCOUNTS else _MANY_GROUPS
+        may_guess = len(self._unknown_groups) <= _TOO_MANY_GROUPS
+        at_least = _MANY_GROUPS if may_guess and len(self._seen) >= _MANY_ACCOUNTS else _FEW_GROUPS
         allowed = max(at_least, len(self.found) // _ACCOUNTS_FOR_GROUP)
         left = allowed - len(self.searched - self._sample)
         chosen = self._sample.union(by_size[-left:] if left > 0 else ())

@@ -221,7 +221,7 @@ def test_first_read_of_small_directory_takes_few_requests_however_many_groups_it
 def test_first_read_with_many_small_groups_searches_few_and_names_all_accounts_once(is_known):
     groups_of = {f"u{n}": {4 + n // 3} for n in range(600)}
     returned, named = first_read(groups_of, groups_of if is_known else ())
-    assert len(returned) <= 50
+    assert len(returned) <= 30
     assert sum(count >= 600 for count in named) == is_known
 
 
@@ -233,6 +233,11 @@ def test_first_read_finds_departments_among_small_groups(first_department, teams
     for n, team in enumerate(sorted(set(range(4, 34)).difference(departments))):
         name = f"u{n}" if teams_in_departments else f"guest{n}"
         groups_of.setdefault(name, set()).add(team)
+    assert max(first_read(groups_of)[0]) <= 100
+
+
+def test_first_read_finds_departments_whose_members_are_in_hundreds_of_small_groups():
+    groups_of = {f"u{n}": {4 + n // 100, 10 + n % 200} for n in range(600)}
     assert max(first_read(groups_of)[0]) <= 100
 
 
