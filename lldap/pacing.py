@@ -1,12 +1,12 @@
-"""Decides when a request may be sent, so that a slow lldap or a rate limit is never overrun.
+"""Decides when a request may be sent, so that the client slows down when lldap does.
 
 lldap serves all its clients in one thread, and does nothing else while it hashes the password of a
 login. With a tenth of a core, that takes seconds. It also finishes a request whose client has given
 up. Two rules follow from that:
 
 1. A login is sent *alone*: it waits for its turn, and other requests wait while it runs. So no
-   request spends its timeout behind a hash that this client has asked for. A request that a rate
-   limit has refused is repeated alone too, so that other threads cannot use up the limit meanwhile.
+   later request spends its timeout behind a hash that this client has asked for. A request that a
+   rate limit has refused is repeated alone too, so that other threads cannot use up the limit.
 2. After a time-out, nothing is sent for a while. Requests fail at once during that *pause*, and so
    do the requests that were waiting for their turn.
 """

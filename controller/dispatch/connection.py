@@ -105,7 +105,8 @@ class Connection:
         all lock-outs.
 
         After a time-out, the probe does no more than `check`, because a login and a read of all of
-        lldap could overload lldap again. It reads lldap only if an earlier probe failed to do so.
+        lldap could overload lldap again. The probe then reads all of lldap only if an earlier probe
+        failed to do so, or if lldap has been replaced by another installation.
         """
         if not (self._session.was_overloaded and self._has_admin_token):
             self._needs_read = True
