@@ -12,6 +12,7 @@ from tests.support.docpages import visible_lines
 
 MARK = "**You need**"
 CORE_GUIDES = ("users", "passwords", "groups", "admins", "attributes", "deleting")
+_LINK = re.compile(r"\[([^\]]*)\]\([^)]*\)")
 _OTHER_NAMESPACE = re.compile(
     r"With the setup for one admin, write (?:the namespace )?`([\w-]+)` in place of `([\w-]+)`"
 )
@@ -30,7 +31,7 @@ class Needs:
     @classmethod
     def of(cls, text):
         """Return the needs that the links and the `NAME=value` spans in `text` state."""
-        linked = " ".join(re.findall(r"\[([^\]]*)\]\(", text))
+        linked = " ".join(_LINK.findall(text))
         return cls(
             one_admin="setup for one admin" in linked,
             safeguards="safeguards" in linked,
@@ -64,5 +65,6 @@ def is_core_guide(page):
 
 def namespaces_for_one_admin(page):
     """Return the namespaces that the page tells the one admin to replace, with their new names."""
-    text = " ".join(visible_lines(page))
+    # A reader sees only the text of a link, so a link may be anywhere in the sentence.
+    text = _LINK.sub(r"\1", " ".join(visible_lines(page)))
     return {old: new for new, old in _OTHER_NAMESPACE.findall(text)}

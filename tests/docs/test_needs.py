@@ -3,7 +3,7 @@
 import pytest
 
 from tests.docs.installation import installed_reader, settings_for
-from tests.docs.needs import Needs, is_core_guide, needs_at, statements
+from tests.docs.needs import Needs, is_core_guide, namespaces_for_one_admin, needs_at, statements
 from tests.docs.sections import README
 from tests.support.docpages import DOCS, ROOT, blocks, pages, visible_lines
 from tests.support.kustomize import KUBECTL, NO_KUBECTL
@@ -62,6 +62,16 @@ def test_statement_in_a_section_ends_with_that_section(tmp_path):
         Needs(safeguards=True, plugin=True, settings={"LLDAP_ADOPTION": "Always"}),
         Needs(safeguards=True),
     ]
+
+
+@pytest.mark.parametrize("setup", ["the setup for one admin", "[the setup for one admin](a.md#b)"])
+def test_namespace_of_one_admin_is_read_with_or_without_a_link(setup, tmp_path):
+    page = page_of(tmp_path, f"With {setup},\nwrite `people` in place of `apps` on this page.")
+    assert namespaces_for_one_admin(page) == {"apps": "people"}
+
+
+def test_guide_on_admins_tells_one_admin_which_namespace_to_write():
+    assert namespaces_for_one_admin(DOCS / "guides/admins.md") == {"lldap-operator": "people"}
 
 
 def test_safeguards_add_the_recycle_bin_to_the_settings_of_the_readme():
