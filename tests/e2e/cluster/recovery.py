@@ -136,8 +136,6 @@ class Drill:
         page, section = INSTALLERS["raw manifest"]
         reader.go(page, **section)
         reader.go(README, start=CREATE_USER, stop=ONE_ADMIN_ROUTE)
-        both = "-f lldap-operator-settings.yaml -f install.yaml"
-        reader.replacements[both] = "-f install-one-admin.yaml"
 
     def _add_people(self):
         policy = "GenerateOnce" if self._is_for_one_admin else "Ignore"
