@@ -14,6 +14,9 @@ from benchmarks.bare import Connection
 from benchmarks.objects import Object, collection
 
 POLL_SECONDS = 1.0
+# The API server ends each watch after this many seconds. Otherwise a watch without events would
+# outlast the connection's timeout, `bare.CALL_SECONDS`.
+WATCH_SECONDS = 300
 
 
 @dataclass(frozen=True, slots=True)
@@ -130,7 +133,7 @@ class Watch:
             return self.done[name]
 
     def _open(self) -> http.client.HTTPResponse:
-        query = {"watch": "true", "resourceVersion": self._version}
+        query = {"watch": "true", "resourceVersion": self._version, "timeoutSeconds": WATCH_SECONDS}
         return self._connection.open("GET", f"{self._path}?{urlencode(query)}")
 
     def _read(self) -> None:
@@ -140,7 +143,7 @@ class Watch:
                     event = orjson.loads(line)
                     self._version = event["object"]["metadata"]["resourceVersion"]
                     self._take(event["type"], event["object"])
-                # The API server closes a watch that falls behind, so open it again.
+                # The API server ends a watch that is old or falls behind, so open it again.
                 if not self._closed:
                     self._stream = self._open()
         except (OSError, ValueError, http.client.HTTPException):

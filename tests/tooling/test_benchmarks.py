@@ -1,13 +1,26 @@
 """Tests that the benchmarks run and report their results correctly. No test checks speed."""
 
 import shutil
+import time
 from contextlib import nullcontext
 from types import SimpleNamespace
 
 import pytest
 
 from benchmarks import __main__ as cli
-from benchmarks import growth, guest, limits, lockouts, memory, page, results, throughput
+from benchmarks import (
+    bare,
+    growth,
+    guest,
+    limits,
+    lockouts,
+    memory,
+    objects,
+    page,
+    results,
+    throughput,
+    watch,
+)
 from benchmarks.bed import bed
 from benchmarks.lldap_server import LLDAP_URL, ROOT
 from benchmarks.plan import Contest
@@ -161,3 +174,19 @@ def test_memory_benchmark_shows_that_password_changes_raise_the_peak(monkeypatch
         peaks = {run.contestant: run.values["peak MiB"] for run in memory.run(servers, 5)}
     assert list(peaks) == ["creation", "restart", "password changes"]
     assert peaks["password changes"] > peaks["restart"] > 0
+
+
+@pytest.mark.slow
+@pytest.mark.envtest
+@needs_linux  # The benchmark reads /proc.
+def test_watch_sees_an_object_after_a_silence_longer_than_its_connections_timeout(monkeypatch):
+    monkeypatch.delenv(LLDAP_URL, raising=False)
+    monkeypatch.setattr(watch, "WATCH_SECONDS", 1)
+    with bed() as servers:
+        namespace = servers.namespace()
+        monkeypatch.setattr(bare, "CALL_SECONDS", 10)
+        with watch.Watch(servers.api, namespace, "Secret", done=lambda *_: True) as seen:
+            time.sleep(bare.CALL_SECONDS + 1)  # A socket's timeout follows no injected clock.
+            servers.create(namespace, objects.secrets(["late"]))
+            seen.wait(30, count=1)
+            assert list(seen.done) == ["secret-late"]
