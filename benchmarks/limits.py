@@ -3,10 +3,12 @@
 import http.client
 import math
 import os
+import subprocess
+import sys
 import threading
 import time
 from collections.abc import Callable, Iterator
-from contextlib import AbstractContextManager, closing, contextmanager, suppress
+from contextlib import AbstractContextManager, ExitStack, closing, contextmanager, suppress
 from http import HTTPStatus
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
@@ -18,6 +20,13 @@ _CGROUPS = Path("/sys/fs/cgroup")
 # Kubernetes enforces a CPU limit in periods of this many microseconds.
 _PERIOD = 100_000
 _CHUNK_BYTES = 2**16
+# This program runs only while its core has nothing else to do, and ends with its parent.
+_SPIN = """
+import os, sys
+os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))
+while os.getppid() == int(sys.argv[1]):
+    sum(range(10**5))
+"""
 
 
 def can_limit_cpu() -> bool:
@@ -33,12 +42,27 @@ def can_limit_cpu() -> bool:
 def cpu_limit(pid: int, cpus: float) -> Iterator[None]:
     """Limit a process to this share of a core until the `with` block ends."""
     before = _cgroup_of(pid)
-    with _cgroup(cpus) as limited:
+    with _cores_awake(), _cgroup(cpus) as limited:
         (limited / "cgroup.procs").write_text(str(pid))
         try:
             yield
         finally:
             (before / "cgroup.procs").write_text(str(pid))
+
+
+@contextmanager
+def _cores_awake() -> Iterator[None]:
+    """Keep all cores from sleeping, without taking time from other processes.
+
+    A process with a CPU limit sleeps for most of each period. In a virtual machine on a busy host,
+    a sleeping core is slow to resume, and the same login then takes anything from 2 to 13 seconds.
+    """
+    command = [sys.executable, "-c", _SPIN, str(os.getpid())]
+    with ExitStack() as stack:
+        for _ in os.sched_getaffinity(0):
+            spinner = stack.enter_context(subprocess.Popen(command))
+            stack.callback(spinner.kill)
+        yield
 
 
 def _is_cgroup_v2() -> bool:
