@@ -1,5 +1,6 @@
 """Measures how long taking access away waits for other people's work."""
 
+import copy
 import os
 import signal
 import time
@@ -17,6 +18,7 @@ from benchmarks.objects import Object
 from benchmarks.results import Run
 from benchmarks.watch import Watch
 from lldap import classify
+from sandbox.controlplane import free_ports
 
 CPUS = 0.1
 BATCHES = {
@@ -66,25 +68,28 @@ def with_failover(bed: BenchmarkBed, size: int) -> Iterator[Run]:
     if not lockouts.can_measure_cpu_limit(FAILOVER, bed):
         return
     elect = ("--leader-elect=true",)
-    with (
-        people(bed, size + 2, ROOT, elect) as (namespace, names, leader),
-        contestants.operator(bed, namespace, "mixed", (*elect, "--metrics-address=0")),
-        counting_left(bed, namespace, size + 1) as count_left,
-    ):
-        tokens = {name: _log_in(bed, name) for name in names[:-1]}
-        if _count_working(bed, tokens) != 2 * len(tokens):
-            raise RuntimeError("the people cannot log in before they are disabled")
-        with limits.cpu_limit(bed.server.pid, CPUS), AccessLog(bed) as log:
-            values = {LOGIN: lockouts.login_seconds(bed)}
-            began = lockouts.end_access(lockouts.DISABLED, bed, namespace, names[:size], ROOT)
-            time.sleep(LATER_SECONDS)
-            later = _change_two_more(bed, namespace, names)
-            log.wait(names[:size], PASSWORD, count=size // 2)
-            os.kill(leader.pid, signal.SIGKILL)
-            values |= _times(log, names, began, later)
-        values[lockouts.LEFT] = lockouts.wait(count_left, time.monotonic())[lockouts.LEFT]
-    values[KEPT_ACCESS] = _count_working(bed, tokens)
-    yield Run(FAILOVER, "operator", size, values)
+    other = copy.copy(bed)
+    (other.metrics_port,) = free_ports(1)
+    for contestant, tree in release.trees(release.V0_11).items():
+        with (
+            people(bed, size + 2, tree, elect) as (namespace, names, leader),
+            contestants.operator(other, namespace, "mixed", elect, tree) as standby,
+            counting_left(bed, namespace, size + 1) as count_left,
+        ):
+            tokens = {name: _log_in(bed, name) for name in names[:-1]}
+            if _count_working(bed, tokens) != 2 * len(tokens):
+                raise RuntimeError("the people cannot log in before they are disabled")
+            with limits.cpu_limit(bed.server.pid, CPUS), AccessLog(bed) as log:
+                values = {LOGIN: lockouts.login_seconds(bed)}
+                began = lockouts.end_access(lockouts.DISABLED, bed, namespace, names[:size], tree)
+                time.sleep(LATER_SECONDS)
+                later = _change_two_more(bed, namespace, names)
+                log.wait(names[:size], PASSWORD, count=size // 2)
+                os.kill(leader.pid, signal.SIGKILL)
+                values |= _times(log, names, began, later) | lockouts.failures(other, standby)
+            values[lockouts.LEFT] = lockouts.wait(count_left, time.monotonic())[lockouts.LEFT]
+            values[KEPT_ACCESS] = _count_working(bed, tokens)
+        yield Run(FAILOVER, contestant, size, values)
 
 
 def behind_joiners(bed: BenchmarkBed, size: int) -> Iterator[Run]:

@@ -226,13 +226,14 @@ def _logouts_in_logins(rows: Sequence[Run]) -> float:
 
 
 _LATER = (leavers.BATCH, leavers.LATER_LEAVER, leavers.REMOVAL)
+_BATCHES = (*leavers.BATCHES, leavers.FAILOVER)
 LEAVERS = (
-    *(_compared(each, name, release.V0_11, 0.25) for each in leavers.BATCHES for name in _LATER),
+    *(_compared(each, name, release.V0_11, 0.25) for each in _BATCHES for name in _LATER),
     *(
         Target(each, "all sessions, in logins for each person", _logouts_in_logins, 1.5)
-        for each in (*leavers.BATCHES, leavers.FAILOVER)
+        for each in _BATCHES
     ),
-    *(Target(each, lockouts.TIMEOUTS, _own(lockouts.TIMEOUTS), 0) for each in leavers.BATCHES),
+    *(Target(each, lockouts.TIMEOUTS, _own(lockouts.TIMEOUTS), 0) for each in _BATCHES),
     *(
         Target(leavers.FAILOVER, name, _own(name), 0)
         for name in (lockouts.LEFT, leavers.KEPT_ACCESS)
