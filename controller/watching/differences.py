@@ -180,8 +180,9 @@ class DifferenceHandler:
         password.
         """
         user = self._mirror.user(user_id)
-        for key in lock_out_keys(self._cache, user, self._clock.now()) if user else ():
-            self._queue([(LLDAP_USER.kind, key)], min(delay, FIRST_DELAY_SECONDS), PRIORITY_DUE)
+        keys = lock_out_keys(self._cache, user, self._clock.now()) if user else {}
+        for key, priority in keys.items():
+            self._queue([(LLDAP_USER.kind, key)], min(delay, FIRST_DELAY_SECONDS), priority)
 
     def _entry_delay(self, difference: Difference[User] | Difference[Group]) -> float:
         before, after = difference

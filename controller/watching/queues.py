@@ -29,7 +29,9 @@ its dependencies may have to wait for them.
 PRIORITY_TURN = 200
 """The priority of the one key whose turn in the line of logouts has come."""
 PRIORITY_DUE = 100
-"""The priority of timers and of urgent access changes, such as a lock-out or an expiry."""
+"""The priority of objects' timers and of urgent access changes, such as a lock-out or an expiry."""
+PRIORITY_DELETED = 75
+"""The priority of lock-outs in the recycle bin, so that a mass deletion delays no other leaver."""
 PRIORITY_REVOKING = 50
 """The priority of other changes in Kubernetes that may take access away."""
 PRIORITY_CHANGED = 0
@@ -217,11 +219,11 @@ class Queues:
         Only the earliest timer of an object is kept, so each reconcile must set the timers that it
         still needs again.
         """
-        self.set_timer_for_key(resource.kind, resource.key, seconds)
+        self.set_timer_for_key(resource.kind, resource.key, seconds, PRIORITY_DUE)
 
-    def set_timer_for_key(self, kind: str, key: str, seconds: float) -> None:
-        """Set a timer like `set_timer`, for a key that need not have an object."""
-        self._timers.add_after((kind, key), min(seconds, LONGEST_TIMER_SECONDS))
+    def set_timer_for_key(self, kind: str, key: str, seconds: float, priority: int) -> None:
+        """Set a timer like `set_timer`, for any key and with any priority."""
+        self._timers.add_after((kind, key), min(seconds, LONGEST_TIMER_SECONDS), priority)
 
     def set_expiry_timer(self, resource: Resource, *, overdue: bool = False) -> None:
         """Set a timer for spec.expiresAt. A time in the past is ignored unless `overdue` is set."""
@@ -338,7 +340,7 @@ class Queues:
     def _fire_timers(self) -> None:
         while (due := self._timers.try_get()) is not None:
             self._timers.done(due.key)
-            self.add(*due.key, PRIORITY_DUE)
+            self.add(*due.key, due.priority)
 
     def _is_revoking(self, but: tuple[str, str] | None = None) -> bool:
         """Return whether a key that takes access away is queued or running, other than `but`."""

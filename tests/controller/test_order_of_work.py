@@ -240,6 +240,31 @@ def test_reconcile_at_ends_a_new_session_after_a_wait_although_lldap_has_no_pass
     assert (bed.ready(USER, names[0]), session.rights()) == (DISABLED, "none")
 
 
+@pytest.mark.parametrize("whole_seconds", [False, True], ids=["SQLite", "MariaDB"])
+@pytest.mark.parametrize("is_held", [False, True])
+def test_deleted_accounts_yield_to_a_disabled_person_but_not_to_a_removal(is_held, whole_seconds):
+    bed = Bed(**BIN, mass_deletion_threshold=2 * is_held, whole_seconds=whole_seconds)
+    *batch, leaver, mover = names = people(bed, 7)
+    sessions = logged_in(bed, names)
+    delete(bed, batch)
+    bed.settle()
+    if is_held:
+        assert run_on(bed, "deletions", "--confirm-all").code == 0
+        bed.operator.directory.refresh()
+    bed.clock.advance(BIN["deletion_delay_seconds"])
+    bed.user(mover)
+    deliver_events(bed)
+    bed.clear_logs()
+    while not calls_of(bed, SET_PASSWORD):
+        assert bed.operator.pool.try_step()
+    stop_before_logins(bed, [leaver])
+    assert Directory(bed).members("staff") == {*batch[1:], mover}
+    bed.run(10)
+    assert order(bed, REMOVE, SET_PASSWORD)[:13] == [REMOVE, SET_PASSWORD] * 6 + [REMOVE]
+    assert [name for name in logins(bed) if name in names] == [leaver, *batch]
+    assert {each.rights() for each in sessions[:-1]} == {"none"}
+
+
 def test_precautions_for_the_recycle_bin_yield_to_a_new_leaver():
     bed = Bed(**BIN)
     bed.lldap.hooks.append(without_dates)

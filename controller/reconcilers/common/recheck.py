@@ -16,7 +16,7 @@ from controller.process.clock import Clock
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.locks import group_lock, user_lock
 from controller.watching.lockoutkeys import lock_out_keys
-from controller.watching.queues import PRIORITY_DUE, Queues
+from controller.watching.queues import Queues
 from lldap.names import BUILT_IN_GROUPS
 
 # The interval between checks. It leaves ten seconds for the requests, so that a change in lldap is
@@ -74,8 +74,8 @@ class Recheck:
             known = (user.email, user.password_modified_date, mirror.groups_of(user_id))
             if known != (now.email, now.password_modified_date, now.group_ids):
                 self._reread_user(user_id)
-                for key in lock_out_keys(view.cache, user, view.now):
-                    self._queues.add(LLDAP_USER.kind, key, PRIORITY_DUE)
+                for key, priority in lock_out_keys(view.cache, user, view.now).items():
+                    self._queues.add(LLDAP_USER.kind, key, priority)
 
     def _check_built_in_groups(self, view: CacheView, *, must_read: bool) -> None:
         mirror = view.mirror

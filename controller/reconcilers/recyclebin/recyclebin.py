@@ -51,7 +51,7 @@ from controller.reconcilers.recyclebin.massdeletion import (
     is_among_many,
 )
 from controller.telemetry.events import EventReason, EventRecorder
-from controller.watching.queues import PRIORITY_CHANGED, Queues
+from controller.watching.queues import PRIORITY_CHANGED, PRIORITY_DELETED, Queues
 from lldap import User
 
 
@@ -153,8 +153,13 @@ class RecycleBin:
     def set_lock_out_timer(self, entry: Entry, state: RecycleState) -> None:
         """Set a timer for a lock-out that is not finished, so that it runs before other work."""
         if not (is_locked_out(entry) if isinstance(entry, User) else state.is_emptied):
-            seconds = (state.lock_out_at - self.clock.now()).total_seconds()
-            self.queues.set_timer_for_key(kind_of(entry).kind, bin_key(entry), seconds)
+            self.set_timer(entry, (state.lock_out_at - self.clock.now()).total_seconds())
+
+    def set_timer(self, entry: Entry, seconds: float) -> None:
+        """Enqueue the entry with the priority of its lock-out, after at most `seconds`."""
+        self.queues.set_timer_for_key(
+            kind_of(entry).kind, bin_key(entry), seconds, PRIORITY_DELETED
+        )
 
     def state_of(self, entry: Entry) -> RecycleState | None:
         """Return the entry's state, or None if the entry is not in this operator's recycle bin.

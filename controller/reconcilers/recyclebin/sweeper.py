@@ -25,7 +25,6 @@ from controller.ownership.ownerattribute import OwnerOrigin
 from controller.ownership.ratelimiter import DeletionRateLimiter
 from controller.ownership.recyclestate import (
     RecycleState,
-    bin_key,
     deleted_object,
     describe_recycled,
     describe_time,
@@ -180,7 +179,7 @@ class BinSweeper:
             place, seconds = self.rate_limiter.take(waiter)
             if place:
                 if not facts.is_past_delay:
-                    self.queues.set_timer_for_key(kind_of(entry).kind, bin_key(entry), seconds)
+                    self.bin.set_timer(entry, seconds)
                 return _after(seconds)
             if self.candidates.has_live(entry, state, -facts.seconds_left):
                 return _after(LIST_SECONDS)
