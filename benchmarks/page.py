@@ -41,7 +41,14 @@ _TIMED = (
 _PER_USER = ("reconciles per object", "lldap calls per object", "API calls per object", SWITCHES)
 _WAITS = (waits.AT_START, waits.LATER, waits.RESTART, waits.POLL, waits.UNDONE, waits.PEAK)
 _LOCK_OUTS = (lockouts.LOGIN, lockouts.SECONDS, lockouts.WAIT)
-_LEAVERS = (leavers.BATCH, leavers.LATER_LEAVER, leavers.REMOVAL, leavers.LOGOUTS, lockouts.SECONDS)
+_LEAVERS = (
+    lockouts.LOGIN,
+    leavers.BATCH,
+    leavers.LATER_LEAVER,
+    leavers.REMOVAL,
+    leavers.LOGOUTS,
+    lockouts.SECONDS,
+)
 _READS = (reading.FIRST_READ, reading.MARIADB, reading.POSTGRESQL)
 _IDLE = {
     polling.ANSWER: ("seconds until it is undone",),
