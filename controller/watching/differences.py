@@ -169,9 +169,11 @@ class DifferenceHandler:
         has taken such a key since, a long delay would replace the short one and postpone the
         lock-out.
         """
+        return min(delay, FIRST_DELAY_SECONDS) if self._lock_out_keys(user_id) else delay
+
+    def _lock_out_keys(self, user_id: str) -> dict[str, int]:
         user = self._mirror.user(user_id)
-        is_urgent = user is not None and lock_out_keys(self._cache, user, self._clock.now())
-        return min(delay, FIRST_DELAY_SECONDS) if is_urgent else delay
+        return lock_out_keys(self._cache, self._mirror, user, self._clock.now()) if user else {}
 
     def _enqueue_disabled(self, user_id: str, delay: float) -> None:
         """Enqueue a disabled account's keys before other work, with at most a short delay.
@@ -179,9 +181,7 @@ class DifferenceHandler:
         A session that is still open may have undone the lock-out, for example by setting a
         password.
         """
-        user = self._mirror.user(user_id)
-        keys = lock_out_keys(self._cache, user, self._clock.now()) if user else {}
-        for key, priority in keys.items():
+        for key, priority in self._lock_out_keys(user_id).items():
             self._queue([(LLDAP_USER.kind, key)], min(delay, FIRST_DELAY_SECONDS), priority)
 
     def _entry_delay(self, difference: Difference[User] | Difference[Group]) -> float:

@@ -7,7 +7,7 @@ again when its turn has come. One key has the turn at a time.
 """
 
 from controller.process.clock import Clock
-from workqueue import Queue
+from workqueue import Item, Queue
 
 PATIENCE_SECONDS = 20.0
 """For how long changes that take access away can keep the next key from getting its turn."""
@@ -65,12 +65,12 @@ class LogoutLine:
         """Return whether a key waits although the turn is free."""
         return self._holder is None and self._waiting.head() is not None
 
-    def advance(self, *, must_yield: bool) -> str | None:
-        """Give the free turn to the first key and return that key, or return None to yield."""
+    def advance(self, *, must_yield: bool) -> Item[str] | None:
+        """Give the free turn to the first key and return its item, or return None to yield."""
         if must_yield and self._clock.monotonic() < self._moved_at + PATIENCE_SECONDS:
             return None
         item = self._waiting.try_get()
         assert item is not None
         self._waiting.done(item.key)
         self._holder = item.key
-        return item.key
+        return item

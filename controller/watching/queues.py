@@ -3,7 +3,7 @@
 import logging
 import threading
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from controller.api import (
     LLDAP_ATTRIBUTE_SCHEMA,
@@ -31,7 +31,7 @@ PRIORITY_TURN = 200
 PRIORITY_DUE = 100
 """The priority of objects' timers and of urgent access changes, such as a lock-out or an expiry."""
 PRIORITY_DELETED = 75
-"""The priority of lock-outs in the recycle bin, so that a mass deletion delays no other leaver."""
+"""The priority of lock-outs in the recycle bin, which other leavers overtake."""
 PRIORITY_REVOKING = 50
 """The priority of other changes in Kubernetes that may take access away."""
 PRIORITY_CHANGED = 0
@@ -140,6 +140,8 @@ class Queues:
         # Until this time, such keys are resumed but not ready yet.
         self._resuming_until = clock.monotonic()
         self._logouts = LogoutLine(clock)
+        # This has the own priority of each key that is queued or running with PRIORITY_TURN.
+        self._before_turn: dict[str, int] = {}
         self._hurry_until = clock.monotonic()
         self._clock_steps = ClockSteps(clock)
         self._turn = 0
@@ -267,9 +269,12 @@ class Queues:
         queue = self._queues[work.kind]
         with self._condition:
             is_user = work.kind == LLDAP_USER.kind
-            waits = is_user and self._logouts.end_reconcile(work.key, work.priority)
+            own = work
+            if work.priority == PRIORITY_TURN:
+                own = replace(work, priority=self._before_turn.pop(work.key, PRIORITY_DUE))
+            waits = is_user and self._logouts.end_reconcile(own.key, own.priority)
             if result.error is not None or not waits:
-                self._schedule_retry(work, result)
+                self._schedule_retry(own, result)
             self._deferred.pop((work.kind, work.key), None)
             del self._running[work.kind, work.key]
             queue.done(work.key)
@@ -286,7 +291,7 @@ class Queues:
         # A priority above PRIORITY_CHANGED is only for the work at hand. If an entry in the recycle
         # bin kept that priority for its whole stay, its routine checks would delay new leavers.
         is_soon = (result.requeue_after or 0.0) <= PROGRESSING_SECONDS
-        kept = min(work.priority, PRIORITY_DUE if is_soon else PRIORITY_CHANGED)
+        kept = work.priority if is_soon else min(work.priority, PRIORITY_CHANGED)
         lowered = min(kept, PRIORITY_WAITED)
         interrupted = self._interrupted.pop(key, kept)
         if seconds := self.time_outs.note(key, result.error):
@@ -318,8 +323,9 @@ class Queues:
                 queue.end_delays()
         self._fire_timers()
         is_turn_free = self._logouts.is_ready() and self._is_lldap_usable()
-        if is_turn_free and (key := self._logouts.advance(must_yield=self._is_revoking())):
-            self.add(LLDAP_USER.kind, key, PRIORITY_TURN)
+        if is_turn_free and (turn := self._logouts.advance(must_yield=self._is_revoking())):
+            self._before_turn[turn.key] = turn.priority
+            self.add(LLDAP_USER.kind, turn.key, PRIORITY_TURN)
         heads = {kind: queue.head() for kind, queue in self._queues.items()}
         ready = {kind: head for kind, head in heads.items() if head is not None}
         if not ready:

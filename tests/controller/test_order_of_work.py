@@ -265,6 +265,39 @@ def test_deleted_accounts_yield_to_a_disabled_person_but_not_to_a_removal(is_hel
     assert {each.rights() for each in sessions[:-1]} == {"none"}
 
 
+def test_deleted_admin_does_not_yield_to_later_leavers():
+    bed = Bed(**BIN)
+    bed.home = "lldap-system"
+    admin, *others = people(bed, 4)
+    Directory(bed).add(admin, "lldap_admin")
+    (session,) = logged_in(bed, [admin])
+    delete(bed, [admin])
+    bed.settle()
+    bed.clock.advance(BIN["deletion_delay_seconds"])
+    stop_before_logins(bed, others[:1])
+    stop_before_logins(bed, others[1:])
+    assert (logins(bed), session.rights()) == ([admin], "none")
+
+
+def test_deleted_accounts_still_yield_after_their_logins_have_failed():
+    bed = Bed(**BIN)
+    *batch, leaver = names = people(bed, 5)
+    logged_in(bed, names)
+    delete(bed, batch)
+    bed.settle()
+    bed.lldap.hooks.append(only(LOGIN, faults.answer(Response(401))))
+    bed.until(lambda: set(batch) <= set(logins(bed)), 300)
+    bed.lldap.hooks.clear()
+    bed.clear_logs()
+    with another_removal_running(bed):
+        bed.run(3)
+        disable(bed, [leaver])
+        bed.settle()
+    bed.run(60)
+    assert logins(bed)[0] == leaver
+    assert sorted(logins(bed)) == names
+
+
 def test_precautions_for_the_recycle_bin_yield_to_a_new_leaver():
     bed = Bed(**BIN)
     bed.lldap.hooks.append(without_dates)

@@ -74,7 +74,7 @@ class Recheck:
             known = (user.email, user.password_modified_date, mirror.groups_of(user_id))
             if known != (now.email, now.password_modified_date, now.group_ids):
                 self._reread_user(user_id)
-                for key, priority in lock_out_keys(view.cache, user, view.now).items():
+                for key, priority in lock_out_keys(view.cache, mirror, user, view.now).items():
                     self._queues.add(LLDAP_USER.kind, key, priority)
 
     def _check_built_in_groups(self, view: CacheView, *, must_read: bool) -> None:

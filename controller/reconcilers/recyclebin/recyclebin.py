@@ -51,7 +51,8 @@ from controller.reconcilers.recyclebin.massdeletion import (
     is_among_many,
 )
 from controller.telemetry.events import EventReason, EventRecorder
-from controller.watching.queues import PRIORITY_CHANGED, PRIORITY_DELETED, Queues
+from controller.watching.lockoutkeys import priority_in_bin
+from controller.watching.queues import PRIORITY_CHANGED, Queues
 from lldap import User
 
 
@@ -157,9 +158,8 @@ class RecycleBin:
 
     def set_timer(self, entry: Entry, seconds: float) -> None:
         """Enqueue the entry with the priority of its lock-out, after at most `seconds`."""
-        self.queues.set_timer_for_key(
-            kind_of(entry).kind, bin_key(entry), seconds, PRIORITY_DELETED
-        )
+        priority = priority_in_bin(self.directory.mirror, entry)
+        self.queues.set_timer_for_key(kind_of(entry).kind, bin_key(entry), seconds, priority)
 
     def state_of(self, entry: Entry) -> RecycleState | None:
         """Return the entry's state, or None if the entry is not in this operator's recycle bin.
