@@ -52,10 +52,10 @@ def cpu_limit(pid: int, cpus: float) -> Iterator[None]:
 
 @contextmanager
 def _cores_awake() -> Iterator[None]:
-    """Keep all cores from sleeping, without taking time from other processes.
+    """Keep all cores from sleeping, by running one process with idle priority for each core.
 
     A process with a CPU limit sleeps for most of each period. In a virtual machine on a busy host,
-    a sleeping core is slow to resume, and the same login then takes anything from 2 to 13 seconds.
+    a sleeping core can be slow to resume, and the time of a login then varies severalfold.
     """
     command = [sys.executable, "-c", _SPIN, str(os.getpid())]
     with ExitStack() as stack:

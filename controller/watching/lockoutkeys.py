@@ -14,7 +14,8 @@ from lldap import Mirror, User
 def priority_in_bin(mirror: Mirror, entry: Entry) -> int:
     """Return the priority of the lock-out of an account or group in the recycle bin.
 
-    A member of a built-in group yields to no other leaver, because its session could undo changes.
+    A member of a built-in group gets the same priority as a disabled account, because its open
+    session could undo other people's lock-outs.
     """
     group_ids = mirror.groups_of(entry.id) if isinstance(entry, User) else ()
     groups = filter(None, map(mirror.group, group_ids))

@@ -31,7 +31,10 @@ PRIORITY_TURN = 200
 PRIORITY_DUE = 100
 """The priority of objects' timers and of urgent access changes, such as a lock-out or an expiry."""
 PRIORITY_DELETED = 75
-"""The priority of lock-outs in the recycle bin, which other leavers overtake."""
+"""The priority of most lock-outs in the recycle bin.
+
+It is below PRIORITY_DUE, so that a disabled or expired account does not wait for a mass deletion.
+"""
 PRIORITY_REVOKING = 50
 """The priority of other changes in Kubernetes that may take access away."""
 PRIORITY_CHANGED = 0
@@ -140,7 +143,8 @@ class Queues:
         # Until this time, such keys are resumed but not ready yet.
         self._resuming_until = clock.monotonic()
         self._logouts = LogoutLine(clock)
-        # This has the own priority of each key that is queued or running with PRIORITY_TURN.
+        # This maps each key that has PRIORITY_TURN to the priority that it had in the line of
+        # logouts. The key returns to that priority after its turn.
         self._before_turn: dict[str, int] = {}
         self._hurry_until = clock.monotonic()
         self._clock_steps = ClockSteps(clock)
