@@ -316,7 +316,7 @@ class Operator:
         request has timed out keeps its back-off.
         """
         backing_off = self.queues.time_outs.backing_off()
-        self.queues.resume(set(waiting) - backing_off, WAITED_SECONDS)
+        self.queues.resume([key for key in waiting if key not in backing_off], WAITED_SECONDS)
         self.compare_all(but={*waiting, *backing_off})
 
     def compare_all(self, but: Collection[WorkKey] = ()) -> None:

@@ -45,8 +45,8 @@ class Gate:
     - `explain` converts an error of `probe`, `check` or a `while_open` job into a reason and a
       message. The gate logs the result when it closes or the message changes, with the traceback of
       any `__cause__`.
-    - `opened` receives the keys of the waiting objects when the gate opens. It is called without
-      the gate's lock.
+    - `opened` receives the keys of the waiting objects when the gate opens, in the order in which
+      they began to wait. It is called without the gate's lock.
     """
 
     def __init__(
@@ -78,7 +78,7 @@ class Gate:
         self._closed: ReasonedError | None = fail(
             Reason.LLDAP_UNAVAILABLE, "lldap was not reached yet since the operator started"
         )
-        self._waiting: set[WorkKey] = set()
+        self._waiting: dict[WorkKey, None] = {}
 
     def on_close(self, wake: Callable[[], None]) -> None:
         """Register `wake`, a callback that makes `step` run immediately when the gate closes.
@@ -120,7 +120,7 @@ class Gate:
             closed = self._closed
             if closed is None:
                 return
-            self._waiting.add(key)
+            self._waiting[key] = None
         raise ReasonedError(closed.reason, closed.message, after=UNTIL_WOKEN)
 
     def wait(self, key: WorkKey) -> bool:
@@ -131,13 +131,13 @@ class Gate:
         with self._lock:
             if self._closed is None:
                 return False
-            self._waiting.add(key)
+            self._waiting[key] = None
             return True
 
     def forget(self, key: WorkKey) -> None:
         """Remove the key of a deleted object from the keys that wait for lldap."""
         with self._lock:
-            self._waiting.discard(key)
+            self._waiting.pop(key, None)
 
     def close(self, error: ReasonedError) -> None:
         """Mark lldap as unusable because of `error`, until a probe succeeds."""
@@ -188,8 +188,8 @@ class Gate:
 
     def _open(self) -> None:
         with self._lock:
-            waiting, self._waiting = self._waiting, set()
+            waiting, self._waiting = self._waiting, {}
             self._closed = None
             self._opened_at = self._clock.monotonic()
         _LOG.info("lldap can be used; objects that waited: %d", len(waiting))
-        self._opened(waiting)
+        self._opened(waiting.keys())

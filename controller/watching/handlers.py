@@ -31,12 +31,11 @@ from controller.ownership.entries import lldap_name_of
 from controller.ownership.status import OwnershipStatus
 from controller.watching.queues import (
     PRIORITY_CHANGED,
+    PRIORITY_DELETED,
     PRIORITY_LISTED,
-    PRIORITY_REVOKING,
     PRIORITY_WAITED,
     Queues,
 )
-from controller.watching.revocations import may_take_access_away
 from lldap import Mirror
 from lldap.names import group_key, user_key
 from workqueue import ItemExponential
@@ -115,8 +114,7 @@ class KindHandler:
     | the object is added or removed, or `_relevant_parts` changes | usually the related objects |
 
     Reflector threads call the handler one at a time, so it must not block. A change of the status
-    alone does not raise the priority of related objects that are already queued. A change that may
-    take access away enqueues the object and its related objects before other changes.
+    alone does not raise the priority of related objects that are already queued.
 
     `unless_wrote` calls its action unless the operator itself wrote that version of the object.
     `gone` is called with the last state of a deleted object.
@@ -155,7 +153,7 @@ class KindHandler:
         self._queues.add(
             self._kind.kind, _key(obj), PRIORITY_CHANGED if is_news else PRIORITY_LISTED
         )
-        self._set_timer(obj)
+        self._schedule_end_of_access(obj)
         if is_news:
             self._enqueue_related(obj)
 
@@ -166,14 +164,12 @@ class KindHandler:
         change of the spec counts even if the operator wrote the new version.
         """
         asks = _trigger_metadata(old) != _trigger_metadata(new)
-        is_revoking = asks and may_take_access_away(old, new)
-        priority = PRIORITY_REVOKING if is_revoking else PRIORITY_CHANGED
         if asks or is_ready(new):
             self._metadata_delays.forget(_key(new))
         if not self._is_foreign(old, new):
             if asks:
-                self._queues.add(self._kind.kind, _key(new), priority)
-                self._set_timer(new)
+                self._queues.add(self._kind.kind, _key(new), PRIORITY_CHANGED)
+                self._schedule_end_of_access(new)
             elif _operator_written_parts(old) != _operator_written_parts(new):
                 add = partial(self._queues.add, self._kind.kind, _key(new), PRIORITY_LISTED)
                 self._unless_wrote(new, add)
@@ -186,7 +182,7 @@ class KindHandler:
         if (asks or not self._confirms_user(new)) and self._relevant_parts(
             old
         ) != self._relevant_parts(new):
-            self._enqueue_related(old, new, overtake=asks, priority=priority)
+            self._enqueue_related(old, new, overtake=asks)
         elif self._kind is LLDAP_USER and is_ready(old) != is_ready(new):
             self._enqueue_after_edit(old, new, overtake=asks)
 
@@ -246,13 +242,15 @@ class KindHandler:
         groups = find(user.recorded, GROUPS_READY) if user else None
         return groups is not None and groups["status"] == "True" and is_ready(obj)
 
-    def _set_timer(self, obj: Object) -> None:
-        """Set a timer for a pending lock-out or expiry.
+    def _schedule_end_of_access(self, obj: Object) -> None:
+        """Let a pending lock-out, an expiry or an LldapUser's deletion go before other work.
 
-        Timers run before other queued work, so a lock-out does not wait while all objects are
-        reconciled after a restart.
+        No other edit does so, because most edits that remove a member are one half of a move. The
+        removal would overtake the other half, and the person would be in neither group.
         """
         resource = Resource(obj)
+        if self._kind is LLDAP_USER and resource.deleting:
+            self._queues.add(resource.kind, resource.key, PRIORITY_DELETED)
         ended = ready_of(resource.recorded).get("reason") in {Reason.DISABLED, Reason.EXPIRED}
         if resource.spec.get("disabled") and not ended:
             self._queues.set_timer(resource, 0)
@@ -285,9 +283,7 @@ class KindHandler:
             _annotation(obj, SUCCESSOR_ANNOTATION),
         )
 
-    def _enqueue_related(
-        self, *states: Object, overtake: bool = True, priority: int = PRIORITY_CHANGED
-    ) -> None:
+    def _enqueue_related(self, *states: Object, overtake: bool = True) -> None:
         if "deletionTimestamp" in states[-1]["metadata"] and self._is_dropped(states[-1]):
             # The group was removed from spec.groups. The LldapUser's reconcile has either deleted
             # this generated LldapMembership itself or is still to run, so enqueue nothing.
@@ -299,7 +295,7 @@ class KindHandler:
         for lldap_name in {lldap_name for state in states for lldap_name in self._targets(state)}:
             for other in (*self._competitors(lldap_name), *self._dependents(lldap_name)):
                 if (other.kind, other.key) != me and not (in_groups and _only_confirms(other)):
-                    self._queues.add(other.kind, other.key, priority, overtake=overtake)
+                    self._queues.add(other.kind, other.key, PRIORITY_CHANGED, overtake=overtake)
         for state in states if self._kind is LLDAP_GROUP else ():
             self._enqueue_dry_runs(state)
 

@@ -10,7 +10,7 @@ from controller.process.clock import Clock
 from workqueue import Item, Queue
 
 PATIENCE_SECONDS = 20.0
-"""For how long changes that take access away can keep the next key from getting its turn."""
+"""For how long other lock-outs can keep the next key from getting its turn."""
 
 
 class LogoutLine:
@@ -32,7 +32,7 @@ class LogoutLine:
     def ask(self, key: str, priority: int, *, must_yield: bool) -> bool:
         """Return whether the key's running reconcile has the turn, and give it a turn that is free.
 
-        `must_yield` says that other changes that take access away are queued or running.
+        `must_yield` says that other lock-outs are queued or running.
         """
         if key in self._refused:
             return False
@@ -58,7 +58,7 @@ class LogoutLine:
         return True
 
     def renew_patience(self) -> None:
-        """Let changes that take access away go first for the next PATIENCE_SECONDS."""
+        """Let other lock-outs go first for the next PATIENCE_SECONDS."""
         self._moved_at = self._clock.monotonic()
 
     def is_ready(self) -> bool:

@@ -31,12 +31,10 @@ PRIORITY_TURN = 200
 PRIORITY_DUE = 100
 """The priority of objects' timers and of urgent access changes, such as a lock-out or an expiry."""
 PRIORITY_DELETED = 75
-"""The priority of most lock-outs in the recycle bin.
+"""The priority of deleted LldapUsers, and of most lock-outs in the recycle bin.
 
 It is below PRIORITY_DUE, so that a disabled or expired account does not wait for a mass deletion.
 """
-PRIORITY_REVOKING = 50
-"""The priority of other changes in Kubernetes that may take access away."""
 PRIORITY_CHANGED = 0
 """The priority of most changes in Kubernetes and their follow-up work, which people wait for."""
 PRIORITY_WAITED = -50
@@ -99,8 +97,8 @@ class Queues:
     for urgent keys. Just after an urgent key is added, background keys may get even fewer workers
     (see HURRY_SECONDS), because more changes usually follow.
 
-    The logins that end sessions wait in a `LogoutLine` while keys that take access away
-    (PRIORITY_REVOKING to PRIORITY_DUE) are queued or running, and while lldap is down.
+    The logins that end sessions wait in a `LogoutLine` while other lock-outs (keys from
+    PRIORITY_DELETED to PRIORITY_DUE) are queued or running, and while lldap is down.
 
     Delays run on the monotonic clock, but many are computed from a time of day, such as an expiry
     or the end of a stay in the recycle bin. When the wall clock jumps forward, all delays therefore
@@ -138,7 +136,7 @@ class Queues:
         self._background = 0
         # This maps each key that a worker is reconciling now to its priority.
         self._running: dict[tuple[str, str], int] = {}
-        # This has the priority of each key that takes access away and waits for `resume`.
+        # This has the priority of each lock-out that waits for `resume`.
         self._interrupted: dict[tuple[str, str], int] = {}
         # Until this time, such keys are resumed but not ready yet.
         self._resuming_until = clock.monotonic()
@@ -191,15 +189,15 @@ class Queues:
     def resume(self, keys: Iterable[tuple[str, str]], seconds: float) -> None:
         """Enqueue the keys that have waited for the end of an outage, after `seconds`.
 
-        A key that takes access away keeps its priority, and the line of logouts waits for that key.
-        Any other key becomes background work.
+        A lock-out keeps its priority, and the line of logouts waits for that key. Any other key
+        becomes background work, so groups come before the objects that refer to them.
         """
         with self._condition:
             self._logouts.renew_patience()
-            for kind, key in keys:
+            for kind, key in sorted(keys, key=lambda each: list(self._queues).index(each[0])):
                 priority = self._interrupted.get((kind, key), PRIORITY_WAITED)
                 self._queues[kind].add_after(key, seconds, priority)
-                if priority >= PRIORITY_REVOKING:
+                if priority >= PRIORITY_DELETED:
                     self._resuming_until = self._clock.monotonic() + seconds
 
     def forget(self, kind: str, key: str) -> None:
@@ -217,7 +215,7 @@ class Queues:
         with self._condition:
             own = (LLDAP_USER.kind, key)
             priority = self._running.get(own, PRIORITY_DUE)
-            return self._logouts.ask(key, priority, must_yield=self._is_revoking(but=own))
+            return self._logouts.ask(key, priority, must_yield=self._is_locking_out(but=own))
 
     def set_timer(self, resource: Resource, seconds: float) -> None:
         """Enqueue the object with PRIORITY_DUE after at most `seconds`.
@@ -250,6 +248,7 @@ class Queues:
             if work is not None:
                 self._background += not work.urgent
                 self._running[work.kind, work.key] = work.priority
+                self.time_outs.end_back_off((work.kind, work.key))
                 if until := self._not_before.pop((work.kind, work.key), None):
                     self._deferred[work.kind, work.key] = until
             elif wait and not self._stopping:
@@ -302,7 +301,7 @@ class Queues:
             queue.add_after(work.key, seconds, kept if self.time_outs.count(key) == 1 else lowered)
             return
         is_interrupted = result.error is not None and not may_have_caused_outage(result.error)
-        if is_interrupted and max(kept, interrupted) >= PRIORITY_REVOKING:
+        if is_interrupted and max(kept, interrupted) >= PRIORITY_DELETED:
             self._interrupted[key] = max(kept, interrupted)
         is_quick = result.rate_limited and queue.num_requeues(work.key) < QUICK_RETRIES
         priority = kept if result.error is None or is_quick else lowered
@@ -327,7 +326,7 @@ class Queues:
                 queue.end_delays()
         self._fire_timers()
         is_turn_free = self._logouts.is_ready() and self._is_lldap_usable()
-        if is_turn_free and (turn := self._logouts.advance(must_yield=self._is_revoking())):
+        if is_turn_free and (turn := self._logouts.advance(must_yield=self._is_locking_out())):
             self._before_turn[turn.key] = turn.priority
             self.add(LLDAP_USER.kind, turn.key, PRIORITY_TURN)
         heads = {kind: queue.head() for kind, queue in self._queues.items()}
@@ -352,14 +351,14 @@ class Queues:
             self._timers.done(due.key)
             self.add(*due.key, due.priority)
 
-    def _is_revoking(self, but: tuple[str, str] | None = None) -> bool:
-        """Return whether a key that takes access away is queued or running, other than `but`."""
+    def _is_locking_out(self, but: tuple[str, str] | None = None) -> bool:
+        """Return whether a lock-out is queued or running, other than `but`."""
         if self._clock.monotonic() < self._resuming_until:
             return True
         self._fire_timers()
         queued = (queue.head() or 0 for queue in self._queues.values())
         running = (priority for key, priority in self._running.items() if key != but)
-        return any(PRIORITY_REVOKING <= each <= PRIORITY_DUE for each in (*queued, *running))
+        return any(PRIORITY_DELETED <= each <= PRIORITY_DUE for each in (*queued, *running))
 
     def _most_background(self) -> int:
         few = max(1, self.workers // RESERVE)

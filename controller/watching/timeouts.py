@@ -31,10 +31,8 @@ class TimeOuts:
     def note(self, key: _Key, error: BaseException | None) -> float:
         """Note how a reconcile has ended. Return the back-off after a time-out, and otherwise 0.
 
-        Any reconcile ends the current back-off, because it has replaced the delayed retry. For
-        example, the object was edited. Only a reconcile without an error resets the count.
+        Only a reconcile without an error resets the count.
         """
-        self._ends.pop(key, None)
         if error is None:
             self._delays.forget(key)
         if not _has_caused_pause(error):
@@ -42,6 +40,10 @@ class TimeOuts:
         seconds = self._delays.when(key)
         self._ends[key] = self._clock.monotonic() + seconds
         return seconds
+
+    def end_back_off(self, key: _Key) -> None:
+        """End the back-off of a key that a worker has taken, which replaces the delayed retry."""
+        self._ends.pop(key, None)
 
     def count(self, key: _Key) -> int:
         """Return the number of the key's time-outs since its last successful reconcile."""
@@ -53,8 +55,9 @@ class TimeOuts:
         return {key for key, end in self._ends.copy().items() if end > now}
 
     def forget(self, key: _Key) -> None:
-        """Reset the key's count of time-outs."""
-        self.note(key, None)
+        """End the key's back-off, and reset its count of time-outs."""
+        self.end_back_off(key)
+        self._delays.forget(key)
 
 
 def may_have_caused_outage(error: BaseException) -> bool:

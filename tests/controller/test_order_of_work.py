@@ -1,4 +1,4 @@
-"""Tests that taking access away waits neither for other people's logins nor for their time-outs."""
+"""Tests that a lock-out waits neither for other people's logins nor for their time-outs."""
 
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
@@ -10,7 +10,7 @@ import pytest
 from controller.api.names import RECONCILE_AT_ANNOTATION, RESET_PASSWORD_ANNOTATION
 from controller.harness import DONE
 from controller.watching.logouts import PATIENCE_SECONDS
-from controller.watching.queues import PRIORITY_REVOKING
+from controller.watching.queues import PRIORITY_DELETED
 from lldap.classify import LOGIN
 from sandbox.lldap import faults
 from sandbox.lldap.exchange import Response
@@ -201,10 +201,10 @@ def test_leaver_gains_nothing_from_a_change_while_the_logout_waits(change, lldap
 
 
 @contextmanager
-def another_removal_running(bed):
-    """Keep the line of logouts from moving, as a worker does that takes access away."""
+def another_lock_out_running(bed):
+    """Keep the line of logouts from moving, as a worker does that locks somebody else out."""
     queues = bed.operator.queues
-    queues.add(USER, "team-a/somebody", PRIORITY_REVOKING)
+    queues.add(USER, "team-a/somebody", PRIORITY_DELETED)
     running = queues.get(wait=False)
     yield
     queues.done(running, DONE)
@@ -217,7 +217,7 @@ def test_account_that_comes_back_while_its_logout_waits_is_logged_out_at_once(se
     bed = Bed(**settings)
     (name,) = names = people(bed, 1)
     (session,) = logged_in(bed, names)
-    with another_removal_running(bed):
+    with another_lock_out_running(bed):
         (delete if settings else disable)(bed, names)
         bed.settle()
         bed.user(name, groups=["staff"], disabled=False)
@@ -233,7 +233,7 @@ def test_reconcile_at_ends_a_new_session_after_a_wait_although_lldap_has_no_pass
     disable(bed, names)
     bed.run(2)
     (session,) = logged_in(bed, names)
-    with another_removal_running(bed):
+    with another_lock_out_running(bed):
         bed.annotate(USER, names[0], RECONCILE_AT_ANNOTATION, "now")
         bed.settle()
     bed.run(2)
@@ -289,7 +289,7 @@ def test_deleted_accounts_still_yield_after_their_logins_have_failed():
     bed.until(lambda: set(batch) <= set(logins(bed)), 300)
     bed.lldap.hooks.clear()
     bed.clear_logs()
-    with another_removal_running(bed):
+    with another_lock_out_running(bed):
         bed.run(3)
         disable(bed, [leaver])
         bed.settle()
@@ -320,7 +320,7 @@ def test_reset_that_comes_with_a_new_group_does_not_wait():
     bed.run(2)
     logged_in(bed, ["ann"])
     reset = {RESET_PASSWORD_ANNOTATION: "now"}
-    with another_removal_running(bed):
+    with another_lock_out_running(bed):
         bed.user("ann", passwordPolicy="GenerateOnce", groups=["vpn"], annotations=reset)
         bed.settle()
         assert (Directory(bed).members("vpn"), bed.login("ann", OWN)) == ({"ann"}, 401)
@@ -391,7 +391,7 @@ def test_precautions_of_a_resync_leave_the_status_alone_and_yield_to_a_leaver():
     bed.clear_logs()
     bed.operator.directory.refresh()
     bed.operator.compare_all()
-    with another_removal_running(bed):
+    with another_lock_out_running(bed):
         bed.settle()
         assert (logins(bed), bed.api_writes()) == ([], [])
         disable(bed, [leaver])
@@ -400,70 +400,83 @@ def test_precautions_of_a_resync_leave_the_status_alone_and_yield_to_a_leaver():
     assert logins(bed) == [leaver, *earlier]
 
 
-def test_password_resets_take_turns_behind_the_leavers():
+def test_password_reset_does_not_wait_in_the_line_of_logouts():
     bed = Bed()
     names = people(bed, 2)
     bed.secret("pw", "the first password")
     bed.user("ann", passwordPolicy="InitialOnly", passwordSecretRef={"name": "pw"})
     bed.run(2)
     (session,) = logged_in(bed, ["ann"])
-    with another_removal_running(bed):
+    with another_lock_out_running(bed):
+        disable(bed, names)
         bed.annotate(USER, "ann", RESET_PASSWORD_ANNOTATION, "now")
         bed.settle()
-        assert "waits for other accounts' logins" in bed.message(USER, "ann")
+        assert logins(bed) == ["ann"]
+        assert (session.rights(), bed.login("ann", OWN)) == ("none", 401)
+        assert bed.login("ann", "the first password") == 200
+
+
+@pytest.mark.parametrize("lldap", ["SQLite", "MariaDB", "0.6.2"])
+@pytest.mark.parametrize("settings", [{}, BIN], ids=["for good", "recycle bin"])
+def test_deletion_of_a_disabled_person_finishes_the_waiting_logout(settings, lldap):
+    bed = Bed(whole_seconds=lldap == "MariaDB", **settings)
+    bed.lldap.hooks += [without_dates] if lldap == "0.6.2" else []
+    names = people(bed, 3)
+    sessions = logged_in(bed, names)
+    with another_lock_out_running(bed):
         disable(bed, names)
         bed.settle()
-    bed.run(2)
-    assert logins(bed) == [*names, "ann"]
-    assert (session.rights(), bed.login("ann", "the first password")) == ("none", 200)
+        delete(bed, names)
+        bed.settle()
+    bed.run(10)
+    assert {Directory(bed).has_user(name) for name in names} == {bool(settings)}
+    assert sorted(logins(bed)) == names
+    if not settings:
+        people(bed, 3)
+    assert {each.rights() for each in sessions} == {"none"}
 
 
-REVOCATIONS = {
-    "spec.groups": lambda bed: bed.user("ann", groups=["chess"]),
-    "LldapMembership": lambda bed: bed.delete("LldapMembership", "ann-vpn"),
-    "includeGroups": lambda bed: bed.group("all"),
-    "allowedNamespaces": lambda bed: bed.group("chess", "team-b"),
-}
-
-
-@pytest.mark.parametrize("revoke", REVOCATIONS.values(), ids=REVOCATIONS)
-def test_removal_goes_before_new_people_but_not_before_a_lock_out(revoke):
+def test_lock_out_is_not_lost_if_the_pause_ends_while_its_status_is_written():
     bed = Bed()
-    names = people(bed, 1)
-    bed.group("vpn")
-    bed.group("guests")
-    bed.group("all", includeGroups=["vpn"])
-    bed.group("chess", "team-b", allowedNamespaces=["team-a"])
-    bed.user("ann", groups=["guests", "chess"])
-    bed.membership("ann", "vpn")
+    bed.user("ann")
     bed.run(2)
+    logged_in(bed, ["ann"])
+    bed.lldap.hooks.append(faults.on("updateUser", faults.answer(Response(504))))
+    bed.user("ann", displayName="Ann")
+    bed.until(lambda: not bed.operator.gate.is_open)
+    bed.user("ann", displayName="Ann", disabled=True)
+    deliver_events(bed)
+    queues = bed.operator.queues
+    done = queues.done
+
+    def open_gate_first(work, result):
+        bed.clock.advance(10)
+        bed.operator.gate.step()
+        done(work, result)
+
+    queues.done = open_gate_first
+    assert bed.operator.pool.try_step()
+    queues.done = done
+    assert (bed.operator.gate.is_open, bed.login("ann", OWN)) == (True, 200)
+    bed.until(lambda: bed.ready(USER, "ann") == DISABLED, 2)
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+def test_deletion_of_an_lldap_user_goes_before_new_people_but_not_before_a_lock_out(restarts):
+    bed = Bed()
+    deleted, leaver = people(bed, 2)
     for number in range(3):
         bed.user(f"new-{number}")
-    revoke(bed)
-    disable(bed, names)
+    delete(bed, [deleted])
+    disable(bed, [leaver])
+    if restarts:
+        bed.start()
+    else:
+        deliver_events(bed)
     bed.clear_logs()
-    deliver_events(bed)
-    bed.settle()
-    assert order(bed, REMOVE, SET_PASSWORD, "createUser")[:3] == [REMOVE, SET_PASSWORD, REMOVE]
-
-
-@pytest.mark.parametrize("deletes_first", [False, True])
-def test_member_stays_when_one_lldap_membership_replaces_another(deletes_first):
-    bed = Bed()
-    bed.group("vpn")
-    bed.user("ann")
-    bed.membership("ann", "vpn", name="old")
     bed.run(2)
-    steps = [
-        lambda: bed.membership("ann", "vpn", name="new"),
-        lambda: bed.delete("LldapMembership", "old"),
-    ]
-    for step in steps[::-1] if deletes_first else steps:
-        step()
-    deliver_events(bed)
-    bed.run(2)
-    assert bed.ready("LldapMembership", "new") == ("True", "Verified")
-    assert REMOVE not in bed.operations()
+    expected = [SET_PASSWORD, "deleteUser", *["createUser"] * 3]
+    assert order(bed, SET_PASSWORD, "deleteUser", "createUser") == expected
 
 
 @pytest.mark.parametrize("status", [None, 504], ids=["time-out", "HTTP 504"])

@@ -9,14 +9,12 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 
 from controller.api import PasswordPolicy
-from controller.api.reasons import Reason
-from controller.harness import Outcome, progressing
+from controller.harness import Outcome
 from controller.login.facts import LoginFacts
 from controller.login.record import PasswordRecord, ResetResult, Stage, password_date, read_record
 from controller.login.resets import with_result
 from controller.login.status import PasswordStatus
 from controller.login.transitions import Transition, advance
-from controller.reconcilers.common.reading import is_new_spec
 from controller.reconcilers.login.context import LoginContext
 from controller.reconcilers.login.generatedsecrets import GeneratedSecrets
 from controller.reconcilers.login.secretpassword import SecretPassword, SecretPasswords
@@ -71,19 +69,12 @@ class FirstPasswords:
     def set(self, ctx: LoginContext) -> Outcome | None:
         """Set the first password, or resume an interrupted attempt.
 
-        Return an Outcome if the LldapUser must be requeued to verify the password again, or if a
-        reset waits for its turn to log in. Otherwise return None.
+        Return an Outcome if the LldapUser must be requeued to verify the password again, or else
+        None.
         """
         before = read_record(ctx.observed_user) or PasswordRecord(Stage.DUE)
         is_resumed = before.stage is Stage.SETTING
         is_reset = Stage.RESET in {before.stage, before.was}
-        # A reset that comes with an edit does not wait. The edit may add groups, and the old
-        # password must not give access to them.
-        if is_reset and not (is_new_spec(ctx.resource) or self.sessions.has_turn(ctx.resource.key)):
-            # Set the password only when the logout can follow. An open session could otherwise
-            # replace the new password in between.
-            message = f"the reset of the password of {ctx.label} waits for other accounts' logins"
-            return progressing(Reason.PROGRESSING, message)
         if is_resumed and self._has_lost_secret(ctx, before):
             return self._give_up(ctx)
         if _is_generated(ctx):

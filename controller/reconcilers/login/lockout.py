@@ -115,14 +115,14 @@ class LockOuts:
         record = revoking_record(LoginFacts.without_object(user))
         return self._lock_out(user, record, by=record.by, key=key)
 
-    def finish_waiting(self, ctx: LoginContext) -> None:
-        """End the sessions of an account that is enabled or restored while its logout waits.
+    def finish_waiting(self, user: User) -> None:
+        """End the sessions of an account that is enabled or deleted while its logout waits.
 
-        The logout no longer waits for its turn, because the account is getting its groups back.
+        The logout cannot wait for its turn. An open session would get the enabled account's groups,
+        or would open the next account with the deleted account's username.
         """
-        if self._unconfirmed.awaits_logout(ctx.observed_user):
-            self.lock_out(ctx.observed_user, key=None)
-            ctx.observe(self.directory.mirror.user(ctx.lldap_name))
+        if self._unconfirmed.awaits_logout(user):
+            self.lock_out(user, key=None)
 
     def warn_of_sessions(self, told: Resource, user: User) -> None:
         """Send a Warning if the password record says that the lock-out left sessions open."""

@@ -122,7 +122,8 @@ class Logins:
         (action,) = (each.action for each in changes if isinstance(each, ChangeLock))
         if isinstance(action, Enable):
             # A finished lock-out changes how the account is enabled, so decide again.
-            self.lock_outs.finish_waiting(ctx)
+            self.lock_outs.finish_waiting(ctx.observed_user)
+            ctx.observe(ctx.cache_view.mirror.user(ctx.lldap_name))
             action = decide_lock(self.observer.facts(ctx)) or action
         facts = self.observer.facts(ctx)
         match action:

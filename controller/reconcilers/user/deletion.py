@@ -263,6 +263,7 @@ class UserDeletion:
         except ReasonedError:
             self._apply_last_spec(resource, user, retaining=False)
             raise
+        self.logins.lock_outs.finish_waiting(user)
         view = self.cache_view()
         self.logins.sessions.end_before_deletion(view, user)
         view.records.forget(user)

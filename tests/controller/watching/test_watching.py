@@ -14,8 +14,8 @@ from controller.api import (
 )
 from controller.watching.queues import (
     PRIORITY_CHANGED,
+    PRIORITY_DELETED,
     PRIORITY_LISTED,
-    PRIORITY_REVOKING,
     PRIORITY_WAITED,
 )
 from tests.support.watched import Watched, new, ready
@@ -62,7 +62,7 @@ def test_spec_change_deletion_or_control_annotation_enqueues_with_high_priority(
     watched.change(LLDAP_USER, alice, echo=echo, **parts)
     is_deletion = parts is ASKED["its deletion"]
     assert watched.told()["User", "a/alice"] == (
-        PRIORITY_REVOKING if is_deletion else PRIORITY_CHANGED
+        PRIORITY_DELETED if is_deletion else PRIORITY_CHANGED
     )
 
 
