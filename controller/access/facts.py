@@ -230,6 +230,7 @@ class AccountFacts:
 
     `Settings.can_see_owner` has the rule.
     """
+    is_in_recycle_bin: bool = False
     is_untouchable: bool = False
     """Whether the account is in the recycle bin and its lock-out has not begun yet."""
     new_for_seconds: float = 0.0
@@ -249,13 +250,14 @@ class AccountFacts:
 
     @property
     def is_going(self) -> bool:
-        """Whether the LldapUser is being deleted without Retain, so the account may lose groups.
+        """Whether the account is in the recycle bin, or its LldapUser is deleted without Retain.
 
-        It is false if `is_finalizing` is set, or if the LldapUser is not active (see `is_active`).
+        Such an account joins no including group. A deletion does not count if `is_finalizing` is
+        set, or if the LldapUser is not active (see `is_active`).
         """
         owner = self.owner
         is_deleted = owner is not None and owner.deleting and not says_retain(owner)
-        return is_deleted and self.is_active and not self.is_finalizing
+        return self.is_in_recycle_bin or (is_deleted and self.is_active and not self.is_finalizing)
 
     def after_leaving(self, group_ids: Collection[int]) -> Self:
         """Return the facts as they will be once the account has left these groups."""

@@ -78,6 +78,7 @@ def gather_facts(
         r for r in view.cache.by_lldap_name(LLDAP_USER, user.id) if not r.deleting or not owner
     ]
     owner_attr = parse_owner(user.attributes)
+    bin_state = None if owner else recycle_state(user)
     return AccountFacts(
         author=view.author,
         groups=found,
@@ -93,9 +94,8 @@ def gather_facts(
         and not settings.can_see_owner(owner_attr.cluster, owner_attr.namespace),
         new_for_seconds=view.restore_seconds_left(owner) if owner else 0.0,
         waiting_namespaces=frozenset(each.namespace for each in competitors),
-        is_untouchable=not owner
-        and (state := recycle_state(user)) is not None
-        and not state.is_locked_out,
+        is_in_recycle_bin=bin_state is not None,
+        is_untouchable=bin_state is not None and not bin_state.is_locked_out,
         joining_blocked=Cause.AWAITS_PASSWORD if _awaits_password(view, account) else None,
         is_from_other_namespace=bool(
             owner

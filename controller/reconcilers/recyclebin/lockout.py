@@ -31,7 +31,11 @@ from controller.reconcilers.common.telemetry import list_names
 from controller.reconcilers.login.lockout import LockOuts
 from controller.reconcilers.login.sessions import may_have_privileged_session
 from controller.reconcilers.membership.writer import MembershipWriter
-from controller.reconcilers.recyclebin.memberships import groups_to_remember, members_to_remember
+from controller.reconcilers.recyclebin.memberships import (
+    emptied_groups,
+    groups_to_remember,
+    members_to_remember,
+)
 from controller.reconcilers.recyclebin.recyclebin import RecycleBin
 from controller.telemetry.events import EventReason, EventRecorder
 from controller.watching.queues import PRIORITY_CHANGED, Queues
@@ -80,7 +84,7 @@ class BinLockOut:
                 state,
                 is_locked_out=True,
                 emails=state.emails | real_addresses(user.email),
-                memberships=frozenset(groups_to_remember(view, user)),
+                memberships=state.memberships.union(groups_to_remember(view, user)),
             )
             self._write_remembered(user, state)
         failures = Failures()
@@ -165,10 +169,23 @@ class BinLockOut:
                     if not self.bin.holds(group):
                         return
                     if view.mirror.member(user_id, group.id):
+                        self._remember_on_deleted_member(user_id)
                         self.directory.remove_member(user_id, group.id)
                 self._erase_grants(view, user_id, group, retained)
         self._enqueue_dependents(view, group_key(state.name))
         failures.raise_first()
+
+    def _remember_on_deleted_member(self, user_id: str) -> None:
+        """Store its emptied groups on an account that is in the recycle bin too.
+
+        A restore of a group skips such an account, so the account's own restore must add it.
+        """
+        mirror = self.directory.mirror
+        cached = mirror.user(user_id)
+        user = self.directory.read_user(user_id) if cached and recycle_state(cached) else None
+        if user and (state := self.bin.state_of(user)):
+            stored = state.memberships.union(emptied_groups(mirror.groups(), user))
+            self._write_remembered(user, replace(state, memberships=stored))
 
     def _erase_grants(
         self, view: CacheView, user_id: str, group: Group, retained: set[str]

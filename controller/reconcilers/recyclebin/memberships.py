@@ -2,12 +2,12 @@
 
 Only memberships that no manifest would bring back are stored, such as those from lldap's web UI.
 
-An account and its group may both be locked out in the recycle bin. Such a membership is then stored
-on both, regardless of which was locked out first. It is not added back until the second of the two
-is restored. This module does no I/O.
+An account and its emptied group may both be in the recycle bin. Such a membership is then stored on
+both, regardless of which was deleted first. It is not added back until the second of the two is
+restored. This module does no I/O.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
 from controller.access.cacheview import CacheView
@@ -16,7 +16,7 @@ from controller.access.plan import decide_one
 from controller.access.specs import allows, is_exact, says_retain
 from controller.access.verdict import Cause
 from controller.ownership.entries import Entry, is_reserved
-from controller.ownership.recyclestate import RecycleState, Remembered, is_past_delay, recycle_state
+from controller.ownership.recyclestate import RecycleState, Remembered, recycle_state
 from lldap import Group, User
 
 Pair = tuple[User, Group]
@@ -32,13 +32,17 @@ class Returning(NamedTuple):
 def groups_to_remember(view: CacheView, user: User) -> Iterator[Remembered]:
     """Yield the groups to store when the account is locked out, so that a restore can add them.
 
-    These are the account's groups that no manifest would bring back, and the groups in the recycle
-    bin that have stored this account as a member.
+    These are the account's groups that no manifest would bring back, and its `emptied_groups`.
     """
     for group in view.groups(view.mirror.groups_of(user.id)):
         if (is_retained := _is_retained(view, user, group)) is not None:
             yield Remembered(group.uuid, group.id, is_retained)
-    for group in view.mirror.groups():
+    yield from emptied_groups(view.mirror.groups(), user)
+
+
+def emptied_groups(groups: Iterable[Group], user: User) -> Iterator[Remembered]:
+    """Yield those of `groups` that are in the recycle bin and have stored this member."""
+    for group in groups:
         if noted := _noted_in(group, user):
             yield Remembered(group.uuid, group.id, noted.is_retained)
 
@@ -87,8 +91,8 @@ def _remembered_pairs(
 ) -> Iterator[tuple[User, Group, bool]]:
     """Yield the account, the group and `is_retained` for each membership stored on the entry.
 
-    A membership is skipped if its other side no longer exists, or is an emptied group or a
-    locked-out account in the recycle bin.
+    A membership is skipped if its other side no longer exists, or is an emptied group or an account
+    in the recycle bin.
     """
     if isinstance(entry, User):
         for each in sorted(state.memberships, key=lambda each: each.group_id):
@@ -98,7 +102,7 @@ def _remembered_pairs(
                 yield entry, group, each.is_retained
     elif noted := {each.uuid: each for each in state.memberships}:
         for user in sorted(view.mirror.users(), key=lambda each: each.id):
-            if user.uuid in noted and not is_past_delay(user):
+            if user.uuid in noted and not recycle_state(user):
                 yield user, entry, noted[user.uuid].is_retained
 
 

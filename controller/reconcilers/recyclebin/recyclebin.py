@@ -50,6 +50,7 @@ from controller.reconcilers.recyclebin.massdeletion import (
     describe_mass_deletion,
     is_among_many,
 )
+from controller.reconcilers.recyclebin.memberships import emptied_groups
 from controller.telemetry.events import EventReason, EventRecorder
 from controller.watching.lockoutkeys import priority_in_bin
 from controller.watching.queues import PRIORITY_CHANGED, Queues
@@ -96,6 +97,7 @@ class RecycleBin:
         now = self.clock.now()
         expiry = expiry_of(resource)
         lock_out_at = _after(now, settings.deletion_delay_seconds)
+        groups = self.directory.mirror.groups()
         state = RecycleState(
             owner_attr=owner_attr,
             name=entry.id if isinstance(entry, User) else entry.display_name,
@@ -107,6 +109,7 @@ class RecycleBin:
             secret=_generated_secret(resource),
             emails=real_addresses(resource.spec.get("email")),
             managed=managed,
+            memberships=frozenset(emptied_groups(groups, entry) if isinstance(entry, User) else ()),
             lost_groups=frozenset(resource.recorded.get(LOST_GROUPS) or ()),
         )
         self.enqueue(self.write(entry, state))

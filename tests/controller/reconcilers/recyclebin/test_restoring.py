@@ -11,6 +11,7 @@ import pytest
 from controller.api import DRY_RUN_ANNOTATION, PAUSED_ANNOTATION
 from tests.controller.reconcilers.recyclebin.helpers import (
     CONFLICT,
+    DELAY,
     GROUP,
     USER,
     VERIFIED,
@@ -99,6 +100,54 @@ def test_undeclared_membership_returns_once_both_user_and_group_are_restored(
         assert groups_of(bed, "dana") == set()
         bed.user("dana") if kind == USER else bed.group("staff")
         resync(bed)
+    assert groups_of(bed, "dana") == {"staff"}
+
+
+@pytest.mark.parametrize("cause", ["includeGroups", "LldapMembership"])
+@pytest.mark.parametrize("is_held", [False, True], ids=["in the delay", "held"])
+def test_account_in_recycle_bin_joins_a_group_only_once_it_is_restored(is_held, cause):
+    bed = bed_with_bin(mass_deletion_threshold=2 * is_held, allow_unmanaged_references=True)
+    bed.group("dev")
+    bed.group("production")
+    for name in ("ann", "bob", "cleo"):
+        bed.user(name, groups=["dev"])
+    bed.settle()
+    bed.delete(USER, "bob")
+    bed.delete(USER, "cleo")
+    bed.settle()
+    if cause == "includeGroups":
+        bed.group("production", includeGroups=["dev"])
+    else:
+        bed.membership("ann", "production")
+        bed.membership("bob", "production")
+    resync(bed) if is_held else bed.run(10)
+    assert Directory(bed).members("production") == {"ann"}
+    assert groups_of(bed, "bob") == {"dev"}
+    bed.user("bob", groups=["dev"])
+    bed.run(2)
+    assert Directory(bed).members("production") == {"ann", "bob"}
+
+
+@pytest.mark.parametrize("how", ["by hand", "retained"])
+@pytest.mark.parametrize("first", [USER, GROUP])
+@pytest.mark.parametrize("is_locked_out", [False, True])
+def test_restored_group_adds_a_deleted_account_only_once_that_is_restored_too(
+    bed, how, first, is_locked_out
+):
+    """The group is emptied before the account's deletion, or during the account's delay."""
+    retain_membership(bed) if how == "retained" else Directory(bed).add("dana", "staff")
+    resync(bed)
+    bed.delete(GROUP, "staff")
+    bed.run(DELAY + 2 if first == GROUP else DELAY / 2)
+    bed.delete(USER, "dana")
+    bed.run(DELAY / 2 + 2)
+    bed.group("staff")
+    bed.run(2)
+    assert (groups_of(bed, "dana"), is_disabled(bed, "dana")) == (set(), False)
+    if is_locked_out:
+        pass_the_delay(bed)
+    bed.user("dana")
+    bed.run(2)
     assert groups_of(bed, "dana") == {"staff"}
 
 
