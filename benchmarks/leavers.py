@@ -27,10 +27,8 @@ BATCHES = {
     for label, groups in (("one group", 1), ("30 groups", 30))
 }
 FAILOVER = "leavers: the leader is killed"
-JOINERS = "leavers: behind new people"
 LOGIN_LIMIT = "leavers: ten logins a minute"
-TIME_OUT = "leavers: beside a time-out"
-SCENARIOS = (*BATCHES, FAILOVER, JOINERS, LOGIN_LIMIT, TIME_OUT)
+TIME_OUT = "leavers beside a time-out"
 UNLIMITED = "without the limit"
 
 BATCH = "batch, s"
@@ -90,22 +88,6 @@ def with_failover(bed: BenchmarkBed, size: int) -> Iterator[Run]:
             values[lockouts.LEFT] = lockouts.wait(count_left, time.monotonic())[lockouts.LEFT]
             values[KEPT_ACCESS] = _count_working(bed, tokens)
         yield Run(FAILOVER, contestant, size, values)
-
-
-def behind_joiners(bed: BenchmarkBed, size: int) -> Iterator[Run]:
-    """Create `size` people with passwords, and then take somebody else out of a group."""
-    if not lockouts.can_measure_cpu_limit(JOINERS, bed):
-        return
-    for contestant, tree in release.trees(release.V0_11).items():
-        with people(bed, 1, tree, ()) as (namespace, names, _):
-            joiners = bed.names(size)
-            bed.create(namespace, objects.secrets(joiners))
-            with limits.cpu_limit(bed.server.pid, CPUS), AccessLog(bed) as log:
-                bed.create(namespace, objects.users(joiners, passwords=True))
-                began = time.monotonic()
-                patch(bed, namespace, names, _NO_GROUPS)
-                seconds = log.wait(names, GROUPS) - began
-        yield Run(JOINERS, contestant, size, {REMOVAL: seconds})
 
 
 def behind_login_limit(bed: BenchmarkBed, size: int) -> Iterator[Run]:

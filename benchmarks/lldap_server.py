@@ -5,8 +5,8 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Iterator
-from contextlib import AbstractContextManager, contextmanager, nullcontext
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, ExitStack, contextmanager, nullcontext
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -24,11 +24,11 @@ TEST_PASSWORD = "admin-password-1"
 START_SECONDS = 60.0
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class Server:
     """A running lldap. `pid` is None if the benchmark did not start the server.
 
-    `ldap_port` and `database_url` are known only for a real lldap that it started.
+    `ldap_port`, `database_url` and `stopped` are known only for a real lldap that it started.
     """
 
     description: str
@@ -37,6 +37,8 @@ class Server:
     pid: int | None = None
     ldap_port: int | None = None
     database_url: str | None = None
+    stopped: Callable[[], AbstractContextManager[None]] | None = None
+    """Kills lldap for a `with` block, and then starts it again with the same data and ports."""
 
 
 def start_lldap(folder: Path) -> AbstractContextManager[Server]:
@@ -67,18 +69,32 @@ def start_real_lldap(database_url: str) -> AbstractContextManager[Server]:
 def _start_real(servers: Path, log: Path = Path(os.devnull), **settings: str) -> Iterator[Server]:
     ports = free_ports(2)
     url = f"http://127.0.0.1:{ports[0]}"
-    with tempfile.TemporaryDirectory(dir="/dev/shm") as folder, log.open("wb") as output:
+    with (
+        tempfile.TemporaryDirectory(dir="/dev/shm") as folder,
+        log.open("wb") as output,
+        ExitStack() as running,
+    ):
         command = [str(servers / "run"), VERSION, folder, *map(str, ports)]
         # Do not pass on our environment, because lldap reads every LLDAP_ variable.
         environment = {"PATH": os.environ["PATH"], **settings}
-        with subprocess.Popen(command, stdout=output, env=environment) as server:
-            try:
-                _wait_until_healthy(url)
-                description = f"{VERSION}, SQLite in memory"
-                database = settings.get("LLDAP_DATABASE_URL", f"sqlite://{folder}/users.db")
-                yield Server(description, url, TEST_PASSWORD, server.pid, ports[1], database)
-            finally:
-                server.kill()
+
+        def start() -> int:
+            process = subprocess.Popen(command, stdout=output, env=environment)
+            running.enter_context(process)
+            running.callback(process.kill)
+            _wait_until_healthy(url)
+            return process.pid
+
+        @contextmanager
+        def stopped() -> Iterator[None]:
+            running.close()
+            yield
+            server.pid = start()
+
+        description = f"{VERSION}, SQLite in memory"
+        database = settings.get("LLDAP_DATABASE_URL", f"sqlite://{folder}/users.db")
+        server = Server(description, url, TEST_PASSWORD, start(), ports[1], database, stopped)
+        yield server
 
 
 def _wait_until_healthy(url: str) -> None:

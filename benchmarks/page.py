@@ -9,6 +9,7 @@ from benchmarks import (
     guest,
     leavers,
     lockouts,
+    moves,
     photos,
     planning,
     polling,
@@ -47,7 +48,12 @@ _LEAVERS = (
     leavers.LATER_LEAVER,
     leavers.REMOVAL,
     leavers.LOGOUTS,
-    lockouts.SECONDS,
+)
+# The batches with one group take about as long as those with 30, so the page leaves them out.
+_SHOWN_LEAVERS = (
+    *(name for name, (_, groups) in leavers.BATCHES.items() if groups > 1),
+    leavers.FAILOVER,
+    leavers.LOGIN_LIMIT,
 )
 _READS = (reading.FIRST_READ, reading.MARIADB, reading.POSTGRESQL)
 _IDLE = {
@@ -89,8 +95,9 @@ def write_pages(docs: Path, kept: Kept, only: Collection[str] = ()) -> None:
         baselines=_table(baselines, (*_COSTS, SWITCHES), kept.runs),
         requests=_table(own(*_COMPARED), _PER_USER),
         change=_table(changes, ("p50 ms", "p99 ms")),
-        lockouts=_table(own(*lockouts.SCENARIOS), _LOCK_OUTS),
-        leavers=_table(own(*leavers.SCENARIOS), _LEAVERS),
+        lockouts=_table(own(*lockouts.SCENARIOS, leavers.TIME_OUT), _LOCK_OUTS),
+        leavers=_table(own(*_SHOWN_LEAVERS), _LEAVERS),
+        moves=_table(own(*moves.SCENARIOS), (moves.PEOPLE, moves.LONGEST)),
         reads=_table(own(*_READS), (reading.LLDAP_CPU, reading.DATABASE_PEAK)),
         machine=["; ".join(f"{name}: {value}" for name, value in kept.about.items())],
     )

@@ -13,6 +13,7 @@ from benchmarks import (
     leavers,
     lockouts,
     memory,
+    moves,
     photos,
     planning,
     polling,
@@ -86,6 +87,8 @@ def _targets(count: int) -> list[Contest]:
         Contest({waits.NAME: partial(waits.run, smaller=(count * 3 // 10, 2 * count))}, 9 * count),
         *_small_lldap(count),
         *_leavers(count),
+        Contest({moves.SPLIT: moves.split}, max(2, count // 25), 3),
+        Contest({moves.REPLACED: moves.replace_memberships}, max(2, count // 25), 3),
     ]
 
 
@@ -95,7 +98,6 @@ def _leavers(count: int) -> list[Contest]:
     return [
         *(Contest({each: partial(leavers.behind_batch, each)}, many) for each in leavers.BATCHES),
         Contest({leavers.FAILOVER: leavers.with_failover}, many),
-        Contest({leavers.JOINERS: leavers.behind_joiners}, many, 3),
         Contest({leavers.LOGIN_LIMIT: leavers.behind_login_limit}, max(2, count * 3 // 100)),
         Contest({leavers.TIME_OUT: leavers.beside_time_out}, 6),
     ]

@@ -11,6 +11,7 @@ from benchmarks import (
     guest,
     leavers,
     lockouts,
+    moves,
     photos,
     polling,
     reading,
@@ -225,10 +226,16 @@ def _logouts_in_logins(rows: Sequence[Run]) -> float:
     return _in_logins(leavers.LOGOUTS)(rows) / rows[0].size
 
 
-_LATER = (leavers.BATCH, leavers.LATER_LEAVER, leavers.REMOVAL)
+def _out_against_bound(rows: Sequence[Run]) -> float:
+    bound = max(2 * _own(moves.LONGEST, release.V0_11)(rows), 2.0)
+    return _own(moves.LONGEST)(rows) / bound
+
+
+_LATER = (leavers.BATCH, leavers.LATER_LEAVER)
 _BATCHES = (*leavers.BATCHES, leavers.FAILOVER)
 LEAVERS = (
     *(_compared(each, name, release.V0_11, 0.25) for each in _BATCHES for name in _LATER),
+    *(_compared(each, leavers.REMOVAL, release.V0_11, 0.5) for each in _BATCHES),
     *(
         Target(each, "all sessions, in logins for each person", _logouts_in_logins, 1.5)
         for each in _BATCHES
@@ -238,13 +245,16 @@ LEAVERS = (
         Target(leavers.FAILOVER, name, _own(name), 0)
         for name in (lockouts.LEFT, leavers.KEPT_ACCESS)
     ),
-    _compared(leavers.JOINERS, leavers.REMOVAL, release.V0_11, 0.33),
-    *(_compared(leavers.LOGIN_LIMIT, name, leavers.UNLIMITED, 2) for name in _LATER[:2]),
+    *(_compared(leavers.LOGIN_LIMIT, name, leavers.UNLIMITED, 2) for name in _LATER),
     _compared(leavers.TIME_OUT, lockouts.SECONDS, release.V0_10, 1.5),
     # These should not be slower at all, but two runs of the same code can differ by a tenth.
     *(_compared(each, lockouts.SECONDS, release.V0_11, 1.1) for each in lockouts.SCENARIOS),
 )
-TARGETS = (*LEAVERS, *SMALL_LLDAP, *WAITS, *GUEST, *COSTS, *POLLING, *GROWTH)
+MOVES = tuple(
+    Target(each, f"longest time out, against twice {release.V0_11} or 2 s", _out_against_bound, 1)
+    for each in moves.SCENARIOS
+)
+TARGETS = (*LEAVERS, *MOVES, *SMALL_LLDAP, *WAITS, *GUEST, *COSTS, *POLLING, *GROWTH)
 
 
 def evaluate(

@@ -17,6 +17,7 @@ RELEASES = (
     ("0.9.0", "197efc8c"),
     ("0.10.0", "6294f88e"),
     ("0.11.0", "a3c76a26"),
+    ("0.12.0", "9af7a900"),
 )
 """Each release's version and commit, oldest first. Two commits were released as 0.1.0."""
 
