@@ -60,8 +60,8 @@ class ClusterState:
             live.is_tenant = isinstance(error, NotAllowedError)
             if not live.entries:
                 report.note(
-                    "could not check whether lldap has this name, which the object would take "
-                    f"over ({_why(error)})"
+                    f"could not check whether lldap has this name ({_why(error)}). If it has, "
+                    "the object adopts that account or group only if LLDAP_ADOPTION allows it"
                 )
         try:
             for scope in (live.settings and live.settings.namespaces) or [None]:

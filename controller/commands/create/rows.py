@@ -2,7 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
-from typing import Any
+from typing import Any, NamedTuple
 
 from controller.api import LLDAP_USER
 from controller.api.shared import parse_expiry
@@ -19,6 +19,14 @@ from controller.kubernetes.cache import names_in
 from lldap.names import email_key, group_key, user_key
 
 
+class _Surprise(NamedTuple):
+    """The words of a note, which stand before and after the usernames that the note is about."""
+
+    fact: str
+    advice: str
+    names_everybody: bool = False
+
+
 def manifests_of_rows(
     listed: PeopleList, groups: list[str], target: Target, report: Report
 ) -> tuple[list[Manifest], int]:
@@ -30,6 +38,7 @@ def manifests_of_rows(
     manifests = []
     conflicts = []
     skipped = defaultdict(list)
+    surprises = defaultdict(list)
     # A person who is listed as both active and not active must not get an account.
     first_lines = {("username", user_key(name)): line for line, name in listed.inactive.items()}
     for person in listed.people:
@@ -46,12 +55,19 @@ def manifests_of_rows(
             report.note(listed.at(line, changes))
         elif target.taken.has_person(new):
             skipped["exist already"].append(spec["username"])
-        elif conflict := target.describe_conflict(manifest):
+        elif conflict := (
+            target.taken.describe_other_address(new) or target.describe_conflict(manifest)
+        ):
             conflicts.append((line, conflict))
         else:
             manifests.append(manifest)
+            for surprise in _describe_surprises(person):
+                surprises[surprise].append(spec["username"])
             for doubt in target.taken.describe_doubts(new):
                 report.say(f"warning: {listed.at(line, doubt)}")
+    for surprise, names in surprises.items():
+        shown = ", ".join(names) if surprise.names_everybody else join_names(names)
+        report.note(f"{surprise.fact}: {shown}. {surprise.advice}")
     for why, names in skipped.items():
         report.note(f"these people are skipped, because they {why}: {join_names(names)}")
     if enabled := list(filter(target.taken.is_enabled, listed.inactive.values())):
@@ -62,6 +78,29 @@ def manifests_of_rows(
     code = ERROR if listed.mistakes else FAILED if conflicts else 0
     listed.mistakes += conflicts
     return manifests, code
+
+
+def _describe_surprises(person: Person) -> Iterator[_Surprise]:
+    """Yield each property of a new person's manifest that the list's author may not expect."""
+    fields = person.fields
+    if expiry := fields.get("expiresAt"):
+        is_date = len(expiry) == len("YYYY-MM-DD")
+        when = "at the start of that day (00:00 UTC)" if is_date else "at that time"
+        yield _Surprise(
+            f"{person.expiry_column} gives these people an expiry, so their access ends {when}",
+            "If they need access for longer, change or empty their cells",
+            names_everybody=True,
+        )
+    if " " in fields["username"]:
+        yield _Surprise(
+            "these usernames have a space",
+            "If they are people's names, put the login names into the column of the username",
+        )
+    if {"firstName", "lastName"} <= fields.keys() and "displayName" not in fields:
+        yield _Surprise(
+            "these people have a first and a last name, but get their username as display name",
+            "To show their names in applications, fill in a column Display name",
+        )
 
 
 def _describe_changes(

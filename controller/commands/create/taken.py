@@ -4,6 +4,7 @@ from collections import defaultdict
 from collections.abc import Iterator
 from datetime import datetime
 
+from controller.access.specs import has_disabled_address
 from controller.api import LLDAP_GROUP, LLDAP_USER
 from controller.api.address import describe_undeliverable
 from controller.api.commands import folder_command
@@ -14,6 +15,7 @@ from controller.commands.checks.addresses import (
 )
 from controller.commands.checks.owners import how_to_restore
 from controller.commands.create.live import ClusterState
+from controller.commands.terminal.text import quoted
 from controller.commands.writing.existing import Existing
 from controller.commands.writing.placeholders import has_placeholder
 from controller.commands.writing.report import entry_label
@@ -42,6 +44,8 @@ class Taken:
         self._entries: dict[tuple[str, str], Entry] = {}
         # Maps an address to the usernames that have it, each with the file or account that says so.
         self._addresses: dict[str, dict[str, str]] = defaultdict(dict)
+        # Maps a username to its address, and to the first file, object or account that says so.
+        self._holders: dict[str, tuple[str, str]] = {}
         users = []
         for file in existing.objects(LLDAP_USER.kind, LLDAP_GROUP.kind):
             path = str(file.file.path)
@@ -51,12 +55,15 @@ class Taken:
                 users.append(Resource({"metadata": {}, "spec": file.body["spec"]}))
                 username, address = _person(users[-1])
                 self._addresses[address].setdefault(username, path)
+                self._holders.setdefault(username, (address, path))
         for each in (e for e in live.objects if e.kind in {LLDAP_USER.kind, LLDAP_GROUP.kind}):
             self._objects[each.kind, each.namespace, each.name] = each.key
             if instance_of(each.raw) == live.instance:
                 self._objects.setdefault((each.kind, "", lldap_name_of(each)), each.key)
                 if each.kind == LLDAP_USER.kind:
                     users.append(each)
+                    username, address = _person(each)
+                    self._holders.setdefault(username, (address, f"LldapUser {each.key}"))
         for entry in live.entries:
             self._entries.setdefault((kind_of(entry).kind, name_of(entry)), entry)
             if state := recycle_state(entry):
@@ -64,6 +71,8 @@ class Taken:
             if isinstance(entry, User):
                 holder = f"lldap's {entry_label(entry)}"
                 self._addresses[email_key(entry.email)].setdefault(entry.id, holder)
+                if not (state or has_disabled_address(entry)):
+                    self._holders.setdefault(entry.id, (email_key(entry.email), holder))
         self._declared = {_person(each): each for each in reversed(users)}
         accounts = (each for each in live.entries if isinstance(each, User))
         self._former = find_former_holders(accounts, users, now)
@@ -91,6 +100,22 @@ class Taken:
     def is_enabled(self, username: str) -> bool:
         """Return whether somebody has this username, and is not disabled, expired or deleted."""
         return user_key(username) in self._enabled
+
+    def describe_other_address(self, new: Resource) -> str | None:
+        """Return a message if a row of a list has the username of somebody with another address.
+
+        In a list that is imported again, that is usually the same person. The advice to choose
+        another name would give that person a second account.
+        """
+        username, address = _person(new)
+        known, holder = self._holders.get(username, (address, ""))
+        if known == address:
+            return None
+        return (
+            f"the e-mail address of {username} differs: the row has {quoted(address)}, but "
+            f"{holder} has {quoted(known)}. If this is the same person, change the address there "
+            "first. Only another person needs another username"
+        )
 
     def describe_conflicts(self, new: Resource) -> Iterator[str]:
         """Yield a message for each file, object or lldap entry that conflicts with the new object.

@@ -4,6 +4,9 @@ Ignoring such a column would give a leaver a working account. A title is *clear*
 are known, as in `Account Enabled` or `Termination Date`. The cells of that column must then be
 clear too. Any other column is judged by its title and its cells together. `State` is harmless if
 it has `Ohio`, but `may_limit_access` is true if it has `Suspended`.
+
+This is only a safety net. Exports disagree on what a title means, so further words would not make
+the lists of titles and cells complete.
 """
 
 import datetime
@@ -37,7 +40,7 @@ class Topic(Enum):
 _KEYS: Final = {
     Topic.END: "expir(?:es?|y|ation)|ends?|(?:valid|active|enabled)?(?:until|till|through|thru)|"
     "(?:valid|active|employed)to|termination|leaving|leavedate(?:time)?|exit|departure|separation|"
-    "term(?:date|dt)|finishdate|retirement|offboarding|deactivation|withdraw(?:al)?|dismissal|"
+    "term(?:date|dt)|finishdate|offboarding|deactivation|withdraw(?:al)?|dismissal|"
     "last(?:working|work)?day(?:worked|ofwork)?|lastdate(?:worked|ofwork|ofemployment)|"
     "austritts?|ablauf|gültigbis|datedefin|datedesortie|fechadebaja",
     Topic.DISABLED: "disabled?|inactive|not(?:active|enabled)|suspend(?:ed)?|blocked|"
@@ -139,10 +142,12 @@ class Access(NamedTuple):
         return not self.is_active or (self.end is not None and self.end <= now)
 
 
+REMOVE_LEAVERS: Final = "the rows of the people who must have no account, and then the column"
+"""What to remove from a list with a doubtful column. That step is right whatever it means."""
 # The message does not quote the cell, which may be a password if the row is shifted.
 _UNCLEAR: Final = Access(
-    mistake="it is not clear whether the person is active. Write Active or Inactive, or remove the "
-    "column if it is not about access"
+    mistake=f"it is not clear whether the person is active. Remove {REMOVE_LEAVERS}. Or write "
+    "Active or Inactive in each cell"
 )
 
 
@@ -205,11 +210,27 @@ def may_limit_access(title: str, cells: set[str]) -> bool:
         Topic.STATUS: is_mixed,
     }
     inactive = _INACTIVE if topics else _CLOSED
-    return (
-        any(signs[each] for each in topics)
-        or any(map(inactive.fullmatch, words))
-        or any(_MARKS_LEAVER.search(each.lower()) for each in cells)
-    )
+    has_sign = any(signs[each] for each in topics)
+    return has_sign or any(map(inactive.fullmatch, words)) or _has_leaver(cells)
+
+
+def marks_nobody(title: str, cells: list[str]) -> bool:
+    """Return whether several people all have the same cell, whose meaning is not known.
+
+    Such a column tells no leaver from the other people. A date or a word such as `Inactive` is
+    known, and so is each cell that is clear under a clear title.
+    """
+    if len(cells) < 2 or len(set(cells)) > 1:
+        return False
+    cell = cells[0]
+    if (topic := topic_of(title)) and not AccessColumn(topic, [cell]).read(cell).mistake:
+        return False
+    may_be_date = re.search(r"\d", cell) and not re.fullmatch(r"\d{1,3}", cell)
+    return not (may_be_date or _INACTIVE.fullmatch(_reduced(cell)) or _has_leaver([cell]))
+
+
+def _has_leaver(cells: Iterable[str]) -> bool:
+    return any(_MARKS_LEAVER.search(each.lower()) for each in cells)
 
 
 def _looks_active(cell: str) -> bool:

@@ -12,8 +12,10 @@ from typing import Final, NamedTuple
 
 from controller.api.user import PROFILE_FIELDS
 from controller.commands.reading.accesscolumns import (
+    REMOVE_LEAVERS,
     AccessColumn,
     Topic,
+    marks_nobody,
     may_limit_access,
     topic_of,
 )
@@ -52,6 +54,8 @@ class Person(NamedTuple):
     """The row's values by the name of the spec field, such as `firstName`, without `groups`."""
     groups: list[str]
     """The cells of the columns for groups. Each cell may name several groups."""
+    expiry_column: str = ""
+    """The label of the column that gave `expiresAt`, or empty if the person has no expiry."""
 
 
 @dataclass(slots=True)
@@ -123,15 +127,18 @@ class _Sheet:
         limiting = {
             index: AccessColumn(topic, (row.cell(index) for row in rows))
             for index, title in enumerate(header.cells)
-            if title and (topic := topic_of(title))
+            if title and (topic := topic_of(title)) and not self._marks_nobody(rows, index)
         }
         if len(limiting) > MAX_ACCESS_COLUMNS:
             why = f"more than {MAX_ACCESS_COLUMNS} columns are about access. Remove some"
             raise UnreadableError(header.line, why)
         self._found.has_expiries = any(each.topic is Topic.END for each in limiting.values())
-        for row, expiry in self._active(rows, limiting, now):
-            self._add_person(row, expiry)
+        for row, expiry, column in self._active(rows, limiting, now):
+            self._add_person(row, expiry, column)
         self._check_ignored(rows, set(limiting).union(*self._columns.values()))
+
+    def _marks_nobody(self, rows: list[Row], index: int) -> bool:
+        return marks_nobody(self._header.cell(index), [row.cell(index) for row in rows])
 
     def _rows_of_people(self) -> Iterator[Row]:
         """Yield the rows other than the header, the title above it and the comments."""
@@ -198,8 +205,11 @@ class _Sheet:
 
     def _active(
         self, rows: list[Row], limiting: dict[int, AccessColumn], now: datetime.datetime
-    ) -> Iterator[tuple[Row, str]]:
-        """Yield each active person's row with its earliest expiry, and note who is left out."""
+    ) -> Iterator[tuple[Row, str, str]]:
+        """Yield each active person's row, its earliest expiry and the column of that expiry.
+
+        The other people are named in a note.
+        """
         found = self._found
         left_out = defaultdict(list)
         unclear = defaultdict(list)
@@ -213,8 +223,8 @@ class _Sheet:
             for index, access in said.items():
                 if access.mistake:
                     unclear[f"in {self._label(index)}, {access.mistake}"].append(row.line)
-            expiries = {each.end: each.expiry for each in said.values() if each.end}
-            yield row, expiries[min(expiries)] if expiries else ""
+            ends = {each.end: (each.expiry, self._label(i)) for i, each in said.items() if each.end}
+            yield row, *(ends[min(ends)] if ends else ("", ""))
         for index, names in left_out.items():
             why = f"{self._label(index)} says that they are not active"
             found.notes.append(f"these people are left out, because {why}: {', '.join(names)}")
@@ -222,7 +232,7 @@ class _Sheet:
             more = f". These lines have the same mistake: {join_names([*map(str, others)])}"
             found.mistakes.append((line, why + more if others else why))
 
-    def _add_person(self, row: Row, expiry: str) -> None:
+    def _add_person(self, row: Row, expiry: str, expiry_column: str) -> None:
         columns = self._columns
         cells = {name: [row.cell(index) for index in indexes] for name, indexes in columns.items()}
         groups = cells.pop("groups", [])
@@ -232,7 +242,7 @@ class _Sheet:
         for name in fields.keys() & PROFILE_FIELDS:
             fields[name] = " ".join(fields[name].splitlines())
         if "username" in fields and "@" in fields.get("email", ""):
-            self._found.people.append(Person(row.line, fields, groups))
+            self._found.people.append(Person(row.line, fields, groups, expiry_column))
             return
         name = "email" if "username" in fields else "username"
         words = "e-mail address" if name == "email" else name
@@ -253,17 +263,20 @@ class _Sheet:
         names = []
         for index in sorted(cells.keys() - used):
             title = header.cell(index)
-            if match_title(title) or not may_limit_access(title, cells[index]):
+            is_doubtful = not match_title(title) and may_limit_access(title, cells[index])
+            if not is_doubtful or self._marks_nobody(rows, index):
                 names.append(column_label(header, index))
                 continue
             why = (
-                f"{self._label(index)} may limit access, but has no clear title. If it does, give "
-                "it the title Status, Enabled, Disabled or Expires. Otherwise remove the column"
+                f"{self._label(index)} may limit access, but has no clear title. Remove "
+                f"{REMOVE_LEAVERS}. Only if it has the dates on which access ends, give it the "
+                "title Expires instead"
             )
             found.mistakes.append((header.line, why))
         if names:
             why = "" if header.line else ", because the file has no header"
-            found.notes.append(f"these columns are ignored{why}: {', '.join(names)}")
+            advice = f"If one of them marks leavers, remove {REMOVE_LEAVERS}"
+            found.notes.append(f"these columns are ignored{why}: {', '.join(names)}. {advice}")
 
     def _label(self, index: int) -> str:
         label = column_label(self._header, index)

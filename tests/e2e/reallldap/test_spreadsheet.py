@@ -1,9 +1,11 @@
 """Follows the Guide's recipes for a list of people, on a real API server and a real lldap.
 
-The list is an export of 50 people with leavers and leaving dates. It is corrected once.
+The list is an export of 50 people with leavers and leaving dates. It is corrected once. A shorter
+list is imported in three months, by an admin and by a team.
 """
 
 import json
+import sys
 from contextlib import ExitStack, closing
 
 import pytest
@@ -28,6 +30,7 @@ pytestmark = [
     pytest.mark.envtest,
 ]
 
+RECIPE = ("guides/users.md", "## Create users from a spreadsheet")
 PEOPLE = [f"person{number:02}" for number in range(50)]
 DISABLED = PEOPLE[0::7]
 LEFT = PEOPLE[1::7]
@@ -49,7 +52,8 @@ def export(*, is_corrected):
 
 
 class Admin:
-    def __init__(self, reader, server):
+    def __init__(self, reader, server, cluster):
+        self.cluster = cluster
         self.reader = reader
         self.server = server
         self.folder = reader.shell.folder
@@ -87,7 +91,7 @@ def admin(tmp_path):
     with ExitStack() as stack:
         server = LldapProcess(LLDAP, stack)
         cluster = stack.enter_context(new_cluster())
-        yield Admin(stack.enter_context(cluster_walk(cluster, tmp_path, server)), server)
+        yield Admin(stack.enter_context(cluster_walk(cluster, tmp_path, server)), server, cluster)
 
 
 def commands_of(page, heading):
@@ -102,7 +106,8 @@ def test_recipe_with_kubectl_alone_gives_access_to_exactly_the_active_people(adm
     (tmp_path / NO_PLUGIN).touch()
     follow_default_route(admin.reader)
     admin.reader.go(INSTALL, start="## Generated passwords")
-    _, users, groups, apply = commands_of("guides/users.md", "## Create users from a spreadsheet")
+    _, in_pod, _, users, groups, apply = commands_of(*RECIPE)
+    admin.type(in_pod)
 
     admin.save(is_corrected=False)
     notes = admin.type(users)
@@ -115,6 +120,88 @@ def test_recipe_with_kubectl_alone_gives_access_to_exactly_the_active_people(adm
 
     assert "0 new users, 49 skipped" in admin.type(users)
     admin.assert_only_active_people_have_access(printed, admin.folder.rglob("[ug]*s.yaml"))
+
+
+def become_team(admin):
+    """Let the shell go on as a member of team-a, who has only the role `edit` there."""
+    cluster = admin.cluster
+    cluster.kubectl("-n", "team-a", "create", "serviceaccount", "mia")
+    # This API server has no controller that aggregates roles, so bind the parts of `edit`.
+    selector = "--selector=rbac.authorization.k8s.io/aggregate-to-edit=true"
+    parts = cluster.kubectl("get", "clusterroles", selector, "-o", "name").stdout.split()
+    for role in ("system:aggregate-to-view", *(each.partition("/")[2] for each in parts)):
+        binding = [role.replace(":", "-"), f"--clusterrole={role}", "--serviceaccount=team-a:mia"]
+        cluster.kubectl("-n", "team-a", "create", "rolebinding", *binding)
+    # The walk's own plugin has the settings of the operator's Pod, which a team does not have.
+    (admin.folder.parent / "bin/kubectl-lldap").write_text(
+        f"#!/bin/sh\nexec {sys.executable} -c "
+        """'from controller.__main__ import plugin; raise SystemExit(plugin())' "$@"\n"""
+    )
+    admin.type(f"export KUBECONFIG={cluster.write_kubeconfig(cluster.account('team-a', 'mia'))}")
+    assert admin.type("kubectl -n lldap-operator auth can-i create pods/exec", 1) == "no\n"
+
+
+@pytest.mark.parametrize("who", ["admin", "team"])
+def test_recipe_leaves_one_manifest_for_each_account_after_three_months(admin, tmp_path, who):
+    (tmp_path / NO_PLUGIN).touch()
+    follow_default_route(admin.reader)
+    admin.reader.go(INSTALL, start="## Generated passwords")
+    admin.type("kubectl create namespace team-a")
+    admin.type("kubectl apply --server-side -f docs/examples/tenants/name-prefixes.yaml")
+    printed = (each.replace("-n people", "-n team-a") for each in commands_of(*RECIPE))
+    _, in_pod, plugin, users, groups, apply = printed
+    if who == "team":
+        become_team(admin)
+    admin.type(plugin if who == "team" else in_pod)
+    sheet = {"team-a.ann": "ann", "team-a.bob": "bob", "cleo": "cleo"}
+
+    def read_sheet(code=0):
+        rows = [f"{name},{mailbox}@example.org,team-a.sales" for name, mailbox in sheet.items()]
+        (admin.folder / "people.csv").write_text("\n".join(["Username,Email,Team", *rows]))
+        return admin.type(users, code)
+
+    def apply_batch():
+        rows = admin.type(apply).partition("PASSWORD\n")[2].splitlines()
+        passwords = dict(row.split() for row in rows)
+        assert all(binds(admin.server.ldap_port, *each) for each in passwords.items())
+        return passwords
+
+    # In the first month, the policy refuses one row.
+    notes = read_sheet()
+    assert "take over" not in notes
+    assert "exec" not in notes
+    admin.type(groups.replace("sales support", "team-a.sales"))
+    assert 'must begin with "team-a."' in admin.type(apply, 1)
+    sheet["team-a.cleo"] = sheet.pop("cleo")
+    read_sheet()
+    assert [*apply_batch()] == [*sheet]
+
+    # In the second month, dan is new, ann has another address, and bob has left.
+    del sheet["team-a.bob"]
+    sheet |= {"team-a.ann": "ann.lee", "team-a.dan": "dan"}
+    assert "the e-mail address of team-a.ann differs" in read_sheet(1)
+    assert apply_batch() == {}
+    (first,) = admin.folder.glob("people-*/users.yaml")
+    edited = first.read_text().replace("ann@", "ann.lee@")
+    first.write_text(edited.replace("  email: bob@", "  disabled: true\n  email: bob@"))
+    admin.type(f"kubectl apply --server-side -f {first}")
+    read_sheet()
+    assert [*apply_batch()] == ["team-a.dan"]
+    admin.type("kubectl -n team-a wait --for=condition=Ready --timeout=60s lldapusers --all")
+
+    # In the third month, nobody is new.
+    assert "0 new users, 3 skipped" in read_sheet()
+    assert admin.type(apply) == ""
+
+    files = admin.folder.glob("*/users.yaml")
+    specs = [each["spec"] for path in files for each in yaml.safe_load_all(path.read_text())]
+    everybody = sorted([*sheet, "team-a.bob"])
+    assert sorted(each["username"] for each in specs) == everybody
+    in_lldap = admin.type("kubectl exec pod -- lldap-operator access --undeclared")
+    assert "team-a." not in in_lldap
+    with closing(Ldap(admin.server.ldap_port)) as ldap:
+        assert ldap.bind("admin", ADMIN_PASSWORD)
+        assert sorted(ldap.members("team-a.sales")) == sorted(sheet)
 
 
 def test_recipe_for_one_admin_gives_access_to_exactly_the_active_people(admin):

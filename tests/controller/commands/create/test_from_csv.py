@@ -88,8 +88,8 @@ def test_every_bad_row_is_reported_with_its_line_and_nothing_is_written(cli_bed)
         "a/b,ab@example.org": "username must not contain",
         "gina,g@example.org,01/02/2040": "can mean 2040-01-02 or 2040-02-01",
         "hal": "no e-mail address",
-        "bob,other@example.org": "bob.yaml has that name already",
-        "sam,s@example.org": 'lldap has the user "sam" already',
+        "bob,other@example.org": 'bob.yaml has "bob@by-hand.example"',
+        "sam,s@example.org": 'user "sam" has "sam@by-hand.example"',
         "ida,sam@by-hand.example": "already uses sam@by-hand.example",
         "kim,k@example.org": "holds something else",
         '"lee\nlou",l@example.org': "invisible characters",
@@ -152,6 +152,33 @@ def test_notes_name_existing_people_whose_rows_have_changed(cli_bed, flags):
     assert "stay enabled: H. " in leavers
     assert count == "# 0 new users, 5 skipped"
     assert "although" not in printed(cli_bed, "f,f@b.example", flags).err
+
+
+@pytest.mark.parametrize("flags", ["", "--output accounts"], ids=["cluster", "folder"])
+def test_changed_address_is_named_and_no_second_account_is_advised(cli_bed, flags):
+    code, out, err = printed(cli_bed, "Bob,robert@example.org", flags)
+    assert (code, out, "Choose another" in err) == (1, "", False)
+    assert 'address of bob differs: the row has "robert@example.org", but ' in err
+    assert 'has "bob@by-hand.example". If this is the same person, change the address' in err
+
+
+def test_notes_name_every_new_person_with_an_expiry_under_the_column_that_gave_it(cli_bed):
+    names = [f"u{number}" for number in range(30)]
+    rows = [f"{name},{name}@b.example,2040-06-30,2041-01-01" for name in names]
+    rows += ["e,e@b.example,2040-06-30,2040-01-01T17:00:00Z", "bob,bob@by-hand.example,,2040-06-30"]
+    err = printed(cli_bed, "\n".join(["user,mail,Last day,Expires", *rows])).err
+    dates, times = (each for each in err.splitlines() if "an expiry" in each)
+    assert '"Last day" gives' in dates
+    assert f"at the start of that day (00:00 UTC): {', '.join(names)}. " in dates
+    assert '"Expires" gives' in times
+    assert "at that time: e. " in times
+
+
+def test_note_names_people_with_both_names_whose_display_name_is_their_username(admin):
+    text = "user,mail,First name,Last name,Name\na,a@b.example,A,Lee\nb,b@b.example,B,Ray,B Ray"
+    _, out, err = printed(admin, text)
+    assert [each["spec"]["displayName"] for each in yaml.safe_load_all(out)] == ["a", "B Ray"]
+    assert "get their username as display name: a. " in err
 
 
 def test_person_who_is_listed_as_both_active_and_inactive_is_refused(admin):

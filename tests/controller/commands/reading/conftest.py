@@ -5,6 +5,11 @@ import pytest
 from controller.commands.reading.peoplelist import read_people
 from tests.support.clock import START
 
+IF_LEAVERS = (
+    "If one of them marks leavers, remove the rows of the people who must have no account, and "
+    "then the column"
+)
+
 
 @pytest.fixture
 def read(tmp_path):

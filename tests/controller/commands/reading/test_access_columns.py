@@ -5,6 +5,8 @@ The people are made up. The clock stands at the start of 2030.
 
 import pytest
 
+from tests.controller.commands.reading.conftest import IF_LEAVERS
+
 END = "2040-06-30"
 # In each export, ann is active, bob is not, and cat's access ends on END if the format has an end.
 EXPORTS = {
@@ -131,22 +133,22 @@ def test_file_time_of_active_directory_becomes_the_expiry(read):
 @pytest.mark.parametrize(
     ("title", "cells", "line", "advice"),
     [
-        ("Status", ("Active", "On leave"), 3, "Write Active or Inactive"),
-        ("Status", ("Active", ""), 3, "Write Active or Inactive"),
+        ("Status", ("Active", "On leave"), 3, "active. Remove the rows"),
+        ("Status", ("Active", ""), 3, "active. Remove the rows"),
         ("Status", ("0", "1"), 2, "the same mistake: 3"),
-        ("Active", ("x", ""), 3, "Write Active or Inactive"),
-        ("Aktiv", ("ja", "nein"), 2, "Write Active or Inactive"),
-        ("Disabled", ("no", "soon"), 3, "Write Active or Inactive"),
+        ("Active", ("x", ""), 3, "active. Remove the rows"),
+        ("Aktiv", ("ja", "nein"), 2, "active. Remove the rows"),
+        ("Disabled", ("no", "soon"), 3, "active. Remove the rows"),
         ("Termination Date", ("", "03/06/2040"), 3, "can mean 2040-03-06 or 2040-06-03"),
         ("Last day", ("", "summer"), 3, "YYYY-MM-DD"),
-        ("Project end", ("", END), 1, "give it the title"),
-        ("Locked until", ("", END), 1, "give it the title"),
-        ("Expires (password)", ("", END), 1, "give it the title"),
-        ("VPN enabled", ("yes", "no"), 1, "give it the title"),
-        ("Blocked or disabled", ("", "yes"), 1, "give it the title"),
-        ("State", ("active", "pending"), 1, "give it the title"),
-        ("Payroll status", ("", "left"), 1, "give it the title"),
-        ("Notes", ("new", "Suspended"), 1, "give it the title"),
+        ("Project end", ("", END), 1, "title. Remove the rows"),
+        ("Locked until", ("", END), 1, "title. Remove the rows"),
+        ("Expires (password)", ("", END), 1, "title. Remove the rows"),
+        ("VPN enabled", ("yes", "no"), 1, "title. Remove the rows"),
+        ("Blocked or disabled", ("", "yes"), 1, "title. Remove the rows"),
+        ("State", ("active", "pending"), 1, "title. Remove the rows"),
+        ("Payroll status", ("", "left"), 1, "title. Remove the rows"),
+        ("Notes", ("new", "Suspended"), 1, "title. Remove the rows"),
     ],
 )
 def test_unclear_column_is_refused_with_its_title(read, title, cells, line, advice):
@@ -220,7 +222,45 @@ def test_unclear_state_is_not_quoted_because_it_may_be_a_password(read):
 def test_column_about_something_else_is_ignored(read, title, of_ann, of_bob):
     listed = read(two_people(title, of_ann, of_bob))
     assert expiries(listed) == {"ann": None, "bob": None}
-    assert listed.notes == [f'these columns are ignored: "{title}"']
+    assert listed.notes == [f'these columns are ignored: "{title}". {IF_LEAVERS}']
+
+
+@pytest.mark.parametrize(
+    ("title", "cell"),
+    [
+        *(("Status", each) for each in ("approved", "Aktiv", "0")),
+        ("Aktiv", "ja"),
+        ("End date", "open"),
+        ("Photo albums enabled", "No"),
+    ],
+)
+def test_unclear_cell_is_ignored_only_if_several_people_all_have_it(read, title, cell):
+    listed = read(two_people(title, cell, cell))
+    assert expiries(listed) == {"ann": None, "bob": None}
+    assert listed.notes == [f'these columns are ignored: "{title}". {IF_LEAVERS}']
+    for other in ("", "1", "Inaktiv"):
+        assert read(two_people(title, cell, other)).mistakes
+    assert read(f"Username,Email,{title}\nann,ann@a.test,{cell}").mistakes
+
+
+@pytest.mark.parametrize(
+    ("title", "cell"),
+    [
+        ("Status", "Inactive"),
+        ("Status", "Inactive - Payroll Eligible"),
+        ("Enabled", "0"),
+        ("Disabled", "yes"),
+        ("Notes", "Left the company"),
+        ("Payroll status", "left"),
+        ("Project end", END),
+        ("End date", "03/06/2040"),
+        ("End date", "June 30"),
+        ("End date", "Terminated"),
+    ],
+)
+def test_date_or_inactive_cell_gives_no_account_although_everybody_has_it(read, title, cell):
+    listed = read(two_people(title, cell, cell))
+    assert listed.mistakes or not listed.people
 
 
 @pytest.mark.parametrize("title", ["Enabled", "Status", "Disabled", "Termination Date"])

@@ -5,6 +5,7 @@ import pytest
 from controller.commands.reading.dates import expiry_of
 from controller.commands.reading.header import MAX_COLUMNS
 from controller.commands.reading.peoplelist import MAX_ACCESS_COLUMNS, MAX_LIST_BYTES, MAX_PEOPLE
+from tests.controller.commands.reading.conftest import IF_LEAVERS
 
 PLAIN = "Username,Email,Last name\ndave,dave@example.org,Müller\nerin,erin@example.org,Smith\n"
 HEADER, DAVE, ERIN = PLAIN.splitlines(keepends=True)
@@ -89,12 +90,14 @@ def test_file_without_header_has_username_and_address_and_ignores_the_rest(read,
         {"username": "user", "email": "u@example.org"},
         {"username": "erin", "email": "e@example.org"},
     ]
-    assert listed.notes == ["these columns are ignored, because the file has no header: column 3"]
+    assert listed.notes == [
+        f"these columns are ignored, because the file has no header: column 3. {IF_LEAVERS}"
+    ]
 
 
 def test_passwords_appear_neither_in_people_nor_in_messages(read):
     listed = read("User,Password,Mail,\ndave,hunter2,d@example.org,x\nerin,hunter2\n")
-    assert listed.notes == ['these columns are ignored: "Password", column 4']
+    assert listed.notes == [f'these columns are ignored: "Password", column 4. {IF_LEAVERS}']
     assert "hunter2" not in repr(listed) + repr(read("dave,hunter2\n"))
 
 
@@ -115,7 +118,7 @@ def test_best_title_wins_and_the_other_is_named_as_ignored(read, field, best, wo
     rest = [title for name, title in required.items() if name != field]
     listed = read(f"{','.join([worse, best, *rest])}\nworse@b,best@b{',a@b' * len(rest)}")
     assert listed.people[0].fields[field] == "best@b"
-    assert listed.notes == [f'these columns are ignored: "{worse}"']
+    assert listed.notes == [f'these columns are ignored: "{worse}". {IF_LEAVERS}']
 
 
 def test_all_pairs_of_equally_good_titles_are_reported_together(read):
