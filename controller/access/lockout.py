@@ -9,7 +9,7 @@ from controller.api.reasons import Reason
 from controller.harness import Resource, ready_of
 from controller.kubernetes.resource import in_dry_run
 from controller.login.disabled import disabled_reason
-from controller.login.record import is_password_revoked, read_record
+from controller.login.record import Stage, is_password_revoked, read_record
 from controller.ownership.entries import lldap_name_of
 from controller.ownership.recyclestate import recycled_entries
 from lldap import User
@@ -21,6 +21,18 @@ def is_locked_out(user: User) -> bool:
     Such an account can normally be entered neither by password nor by "Forgot password".
     """
     return has_disabled_address(user) and is_password_revoked(user)
+
+
+def is_being_locked_out(user: User) -> bool:
+    """Return whether an unconfirmed lock-out seems to have replaced the address and password.
+
+    Such an account usually waits for the login that ends its sessions. lldap before 0.6.3 has no
+    password dates, so there the password may still be the old one.
+    """
+    record = read_record(user)
+    if record is None or record.stage is not Stage.REVOKING or not has_disabled_address(user):
+        return False
+    return user.password_modified_date is None or record.is_outdated(user)
 
 
 def seems_locked_out(user: User) -> bool:

@@ -137,11 +137,12 @@ class Reason(enum.StrEnum):
         Rule(PROGRESSING_SECONDS),
         (
             "lldap does not match the object's spec yet. The message names the differences. "
-            "During an object's first reconcile, Ready can be Unknown with this reason."
+            "During an object's first reconcile, Ready can be Unknown with this reason. A disabled "
+            "or expired LldapUser has it until the account's sessions have ended."
         ),
         (
-            "Wait a few seconds. If the reason stays, look for another tool that undoes the "
-            "change in lldap."
+            "Wait a few seconds, or some minutes for many leavers on a slow lldap. If the reason "
+            "stays, look for another tool that undoes the change in lldap."
         ),
         (LLDAP_USER, LLDAP_GROUP),
     )

@@ -1,16 +1,13 @@
 """Tests that a lock-out waits neither for other people's logins nor for their time-outs."""
 
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
 from datetime import timedelta
 
 import orjson
 import pytest
 
 from controller.api.names import RECONCILE_AT_ANNOTATION, RESET_PASSWORD_ANNOTATION
-from controller.harness import DONE
 from controller.watching.logouts import PATIENCE_SECONDS
-from controller.watching.queues import PRIORITY_DELETED
 from lldap.classify import LOGIN
 from sandbox.lldap import faults
 from sandbox.lldap.exchange import Response
@@ -20,7 +17,7 @@ from tests.support.commandline import run_on
 from tests.support.directory import Directory
 from tests.support.envtest import wait_until
 from tests.support.kubebed import status_answer
-from tests.support.leavers import deliver_events, disable, people
+from tests.support.leavers import another_lock_out_running, deliver_events, disable, people
 from tests.support.lldap_session import log_in
 
 USER = "LldapUser"
@@ -141,6 +138,7 @@ def test_waiting_lldap_user_says_that_its_sessions_are_open_and_is_not_retried()
     names = people(bed, 3)
     stop_before_logins(bed, names)
     assert "complete when its sessions in lldap have ended" in bed.message(USER, names[0])
+    assert "Not applied" not in bed.message(USER, names[0])
     assert bed.operator.queues[USER].next_due() is None
 
 
@@ -198,16 +196,6 @@ def test_leaver_gains_nothing_from_a_change_while_the_logout_waits(change, lldap
     bed.until(lambda: bed.ready(USER, names[1]) == DISABLED, 5)
     assert (session.rights(), bed.login(names[1], OWN)) == ("none", 401)
     assert account(bed, names[1])["mail"].endswith(".invalid")
-
-
-@contextmanager
-def another_lock_out_running(bed):
-    """Keep the line of logouts from moving, as a worker does that locks somebody else out."""
-    queues = bed.operator.queues
-    queues.add(USER, "team-a/somebody", PRIORITY_DELETED)
-    running = queues.get(wait=False)
-    yield
-    queues.done(running, DONE)
 
 
 @pytest.mark.parametrize(

@@ -1,5 +1,9 @@
 """Helpers for tests in which many people lose their access at once."""
 
+from contextlib import contextmanager
+
+from controller.harness import DONE
+from controller.watching.queues import PRIORITY_DELETED
 from tests.support.lldap_session import log_in
 
 
@@ -21,6 +25,16 @@ def disable(bed, names):
 def has_groups(bed, name):
     query = "query($id:String!){user(userId:$id){groups{id}}}"
     return bool(log_in(bed.lldap).data(query, id=name)["user"]["groups"])
+
+
+@contextmanager
+def another_lock_out_running(bed):
+    """Keep the line of logouts from moving, as a worker does that locks somebody else out."""
+    queues = bed.operator.queues
+    queues.add("LldapUser", "team-a/somebody", PRIORITY_DELETED)
+    running = queues.get(wait=False)
+    yield
+    queues.done(running, DONE)
 
 
 def deliver_events(bed):

@@ -7,8 +7,9 @@ locked out by now.
 
 import datetime
 
-from controller.access.lockout import is_locked_out, reports_lock_out
+from controller.access.lockout import is_being_locked_out, is_locked_out, reports_lock_out
 from controller.api import LLDAP_USER, webui
+from controller.api.reasons import Reason
 from controller.commands.doctor.conditions import trouble_of
 from controller.commands.doctor.findings import DoctorFindings
 from controller.commands.doctor.inventory import Inventory
@@ -29,10 +30,16 @@ _FIND_CAUSE = (
     f"{webui.open_entry('Users', 'the account')}, click the red X beside each group, change its "
     'Mail and click "Save changes", and then click "Modify password"'
 )
+_WAIT = (
+    "wait, and run doctor again, because a slow lldap needs a few seconds for the logout of each "
+    "account. A restart of the operator would begin these lock-outs again. If the list is no "
+    "shorter after a minute, fix the other findings, and read the operator's log"
+)
+_BEING_DISABLED = f"{Reason.PROGRESSING}: .* is being disabled"
 
 
 def check_lock_outs(site: Inventory, findings: DoctorFindings) -> None:
-    """Report each account that should be locked out, but can still log in or is in a group.
+    """Report each account that should be locked out, but is not, or is still in a group.
 
     This covers disabled and expired accounts, and accounts in this operator's recycle bin whose
     lock-out is due or has begun.
@@ -42,7 +49,7 @@ def check_lock_outs(site: Inventory, findings: DoctorFindings) -> None:
     for user in sorted(site.directory.users, key=lambda each: each.id):
         if is_locked_out(user) and user.id not in members:
             continue
-        access = "are still in a group" if is_locked_out(user) else "can still log in"
+        access, fix = _describe_access(user, is_member=user.id in members)
         state = recycle_state(user)
         owner = _object_of(site, user)
         if state:
@@ -50,13 +57,23 @@ def check_lock_outs(site: Inventory, findings: DoctorFindings) -> None:
                 state.is_locked_out or state.lock_out_at <= site.now
             ):
                 found = f"these are past their delay in the recycle bin, but {access}"
-                names.setdefault((found, _FIND_CAUSE), []).append(user.id)
+                names.setdefault((found, fix), []).append(user.id)
         elif owner and disabled_reason(owner, site.now, user):
             found = f"these are disabled or expired, but {access}"
-            fix = _RESUME if is_suspended(owner) else _FIND_CAUSE
+            fix = _RESUME if is_suspended(owner) else fix
             names.setdefault((found, fix), []).append(user.id)
     for (found, fix), accounts in names.items():
-        findings.attention(_SUBJECT, f"{found}: {join_names(accounts)}", fix)
+        explains = _BEING_DISABLED if fix == _WAIT else ""
+        findings.attention(_SUBJECT, f"{found}: {join_names(accounts)}", fix, explains=explains)
+
+
+def _describe_access(user: User, *, is_member: bool) -> tuple[str, str]:
+    """Return the words for the access that remains to an account, and the remedy."""
+    if not (is_locked_out(user) or is_being_locked_out(user)):
+        return "can still log in", _FIND_CAUSE
+    if is_member:
+        return "are still in a group", _FIND_CAUSE
+    return "their lock-out is not complete yet", _WAIT
 
 
 def _object_of(site: Inventory, user: User) -> Resource | None:

@@ -68,9 +68,8 @@ def check_recycle_bin(site: Inventory, findings: DoctorFindings) -> None:
         if not has_lost_access(entry, state):
             message = describe_coming_loss(entry, state)
         elif isinstance(entry, User) and not is_locked_out(entry):
-            # The operator has begun the lock-out, but the account may still be able to log in.
-            # `check_lock_outs` reports that separately, with a remedy.
-            message = "not locked out"
+            # The operator has begun the lock-out, and `check_lock_outs` reports how far it is.
+            message = "its lock-out is not complete"
         is_overdue = not state.is_locked_out and state.lock_out_at <= site.now
         (findings.attention if is_overdue else findings.note)(
             _SUBJECT,

@@ -227,9 +227,10 @@ class LockOuts:
         date = password_date(locked) if locked else ""
         begun = UnconfirmedLockOut(password, date, verify_at=self.clock.monotonic() + SECOND)
         # Write the password record again in case the first write failed. Without the record, the
-        # random password would later be mistaken for a password that the person chose.
+        # random password would later be mistaken for a password that the person chose. The first
+        # write is also skipped for an account that was locked out before.
         with failures.deferred():
-            self._record_revoking(user, record)
+            self._record_revoking(locked or user, record)
         if failures.first is None:
             self._unconfirmed.put(user, begun)
         return begun

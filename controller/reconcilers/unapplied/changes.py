@@ -8,7 +8,7 @@ from typing import Any
 
 from controller.access.cacheview import CacheView
 from controller.access.generated import is_generated
-from controller.access.lockout import is_locked_out
+from controller.access.lockout import is_being_locked_out, is_locked_out
 from controller.access.plan import decide_one, plan_access
 from controller.access.specs import (
     ALLOWED_NAMESPACES,
@@ -146,7 +146,10 @@ class UnappliedChanges:
 
     def _of_account(self, view: CacheView, resource: Resource, user: User) -> Iterator[str]:
         is_disabled = view.disabled_reason(resource, user) is not None
-        if is_disabled and not is_locked_out(user):
+        # The message of Progressing already says which part of a lock-out is missing.
+        is_progressing = ready_of(resource.status).get("reason") == Reason.PROGRESSING
+        is_described = is_progressing and is_being_locked_out(user)
+        if is_disabled and not (is_locked_out(user) or is_described):
             yield "the lock-out"
         if groups := plan_access(view, user).extra:
             yield f"the removal from {list_names(groups, _SHOWN_NAMES)}"

@@ -7,11 +7,15 @@ import pytest
 
 from controller.api import INSTANCE_LABEL
 from controller.api.names import OWNER_ATTRIBUTE, RECYCLE_BIN_ATTRIBUTE
-from controller.ownership.recyclestate import format_time
+from controller.ownership.recyclestate import format_time, recycle_state
 from lldap import Target
+from sandbox.lldap.exchange import Response
+from sandbox.lldap.faults import answer
 from tests.controller.commands.staff import person, run_doctor, staffed_bed
 from tests.support import planning
+from tests.support.accounts import only, without_dates
 from tests.support.directory import Directory
+from tests.support.leavers import another_lock_out_running
 from tests.support.manifestfiles import group
 from tests.support.oneadmin import GROUP, PAST_THE_DELAY, USER, has_own_password, wait
 
@@ -26,6 +30,10 @@ def bed():
 def strict_doctor(bed):
     """Run `doctor --strict` without letting the operator reconcile in the meantime."""
     return run_doctor(bed, "--strict")
+
+
+def recycle_state_of(bed, name):
+    return recycle_state(bed.operator.mirror.user(name))
 
 
 def in_seconds(bed, seconds):
@@ -59,6 +67,41 @@ def test_doctor_reports_locked_out_account_that_regained_group_or_password(bed, 
     Directory(bed).remove("ann", "staff")
     bed.lldap.set_password("ann", "set in an open browser")
     code, said = strict_doctor(bed)
+    assert (code, "but can still log in: ann\n" in said) == (1, True)
+
+
+@pytest.mark.parametrize("has_dates", [True, False], ids=["0.6.3", "0.6.2"])
+@pytest.mark.parametrize("why", ["disabled", "deleted", "disabled and deleted"])
+def test_doctor_advises_waiting_while_only_the_logout_is_missing(bed, why, has_dates):
+    bed.lldap.hooks += [] if has_dates else [without_dates]
+    if why != "deleted":
+        planning.apply(bed, [person("ann", disabled=why != "disabled")])
+    if why != "disabled":
+        bed.delete(USER, "ann")
+        wait(bed)
+        bed.clock.advance((recycle_state_of(bed, "ann").lock_out_at - bed.clock.now()).seconds - 1)
+    with another_lock_out_running(bed):
+        if why == "disabled":
+            bed.merge(USER, "ann", {"spec": {"disabled": True}})
+        bed.run(3)
+        code, said = strict_doctor(bed)
+    assert not has_own_password(bed, "ann")
+    assert "can still log in" not in said
+    if has_dates or why != "disabled and deleted":
+        assert code == 1
+        assert "but their lock-out is not complete yet: ann\n" in said
+        assert "-> wait, and run doctor again" in said
+        assert "(Progressing)" not in said
+    wait(bed)
+    assert "lock-outs" not in strict_doctor(bed)[1]
+
+
+def test_doctor_says_that_a_person_can_log_in_if_the_lock_out_cannot_replace_the_password(bed):
+    bed.lldap.hooks.append(only("/auth/opaque/register/finish", answer(Response(400))))
+    bed.merge(USER, "ann", {"spec": {"disabled": True}})
+    bed.run(3)
+    code, said = strict_doctor(bed)
+    assert has_own_password(bed, "ann")
     assert (code, "but can still log in: ann\n" in said) == (1, True)
 
 
