@@ -30,13 +30,13 @@ def is_intercepted(answer: Answer) -> bool:
 
     lldap itself sends an empty 401 for a request without a token. The operator sends a token
     wherever one is needed, so an empty 401 means that a proxy has refused the request or dropped
-    the token.
+    the token. lldap's own 500 has a text, whereas Traefik's is empty if a login portal is down.
     """
     if answer.status == 401:
         return not _OWN_401.match(answer.body)
     if answer.status == 413:
         return not _OWN_413.match(answer.body)
-    if answer.status not in _OWN_STATUSES:
+    if answer.status not in _OWN_STATUSES or (answer.status == 500 and not answer.body):
         return True
     if answer.content_type.lower().startswith("text/html") or _HTML.match(answer.body):
         return _OWN_PAGE not in answer.body

@@ -76,7 +76,7 @@ NO_CONNECTION = (
 POOL_TIMEOUT = answer(Response.of_json(200, {"errors": [{"message": NO_CONNECTION}]}))
 
 
-@pytest.mark.parametrize("fault", [POOL_TIMEOUT, lose_answer, refuse])
+@pytest.mark.parametrize("fault", [POOL_TIMEOUT, lose_answer, refuse, answer(Response(502))])
 def test_read_directory_uses_small_batches_after_pool_timeout_or_lost_response(fault):
     bed = RecordingTransport(6)
     whole = bed.client.read_directory()

@@ -231,6 +231,12 @@ def test_html_error_page_is_unavailable_even_if_body_says_not_found(status, kind
     assert error.server_text == ""
 
 
+@pytest.mark.parametrize(("body", "is_from_proxy"), [(b"", True), (b"Internal error: `x`", False)])
+def test_http_500_is_blamed_on_lldap_only_if_it_has_a_text(body, is_from_proxy):
+    error = http_error(BOB, Answer(500, "", body))
+    assert (error.intercepted, error.is_internal) == (is_from_proxy, not is_from_proxy)
+
+
 def test_http_413_is_rejected_error_that_names_proxy_body_size_setting():
     error = http_error(BOB, Answer(413, "text/html", b"<h1>413 Request Entity Too Large</h1>"))
     assert type(error) is Rejected
