@@ -31,7 +31,7 @@ NEWEST_WITH_WHEELS = (3, 14)
 
 # The lock files list every dependency, so --no-deps installs the same versions with any pip.
 _OPTIONS = "--quiet --disable-pip-version-check --no-compile --no-deps --require-hashes"
-_NO_WHEEL = re.compile(r"No matching distribution found for ([\w.-]+)==")
+_NO_WHEEL = re.compile(r"No matching distribution found for ([\w.-]+)==([\w.!+]+)")
 
 
 def main(lock_files):
@@ -41,7 +41,7 @@ def main(lock_files):
         only_wheels = RUST_PACKAGES.difference(compiled)
         pip = _run_pip(lock_files, only_wheels)
         missing = _NO_WHEEL.search(pip.stderr)
-        if missing is None or missing[1] not in only_wheels:
+        if missing is None or missing[1] not in only_wheels or not _is_listed(*missing.groups()):
             break
         problem = f"{missing[1]} has no wheel for Python {_dotted(sys.version_info)} on this system"
         if not _works("cargo"):
@@ -64,6 +64,16 @@ def _run_pip(lock_files, only_wheels):
     command += [f"--only-binary={name}" for name in sorted(only_wheels)]
     command += [f"--requirement={path}" for path in lock_files]
     return subprocess.run(command, stderr=subprocess.PIPE, text=True, check=False)
+
+
+def _is_listed(name, version):
+    """Return whether the registry has this version in any form.
+
+    pip reports a missing wheel in the same words as a registry that is down or lags behind.
+    """
+    command = [sys.executable, "-m", "pip", "index", "versions", name]
+    listed = subprocess.run(command, capture_output=True, text=True, check=False).stdout
+    return version in listed.replace(",", " ").split()
 
 
 def _works(program):

@@ -131,10 +131,13 @@ def test_failed_compilation_shows_its_errors_and_advises_a_newer_rust(machine):
 
 
 @pytest.mark.slow
-def test_other_missing_package_shows_the_error_of_pip_and_does_not_advise_rust(machine):
-    ran = machine.install("requests==1")
+@pytest.mark.parametrize("pin", ["requests==1", "ruff==1", "orjson==2"])
+def test_version_that_the_registry_lacks_shows_the_error_of_pip_and_does_not_advise_rust(
+    machine, pin
+):
+    ran = machine.install(pin)
     assert ran.returncode == 1
-    assert "No matching distribution found for requests==1" in ran.stderr
+    assert f"No matching distribution found for {pin}" in ran.stderr
     assert "Rust" not in ran.stdout + ran.stderr
 
 
