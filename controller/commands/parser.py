@@ -7,6 +7,7 @@ from typing import Any, NoReturn
 
 from controller.commands.flags.values import namespace, not_empty
 from controller.commands.table import COMMANDS, PROGRAM, Command
+from controller.commands.terminal.output import complain
 from controller.version import VERSION
 
 MISTAKE = 2
@@ -47,6 +48,29 @@ class _Formatter(argparse.HelpFormatter):
         return "\n".join(each if each[:1] == " " else fill(each, width, indent) for each in lines)
 
 
+class _StoreLast(argparse.Action):
+    """Stores an option's value, and prints a note if that replaces another value.
+
+    The last value counts, as in kubectl, and scripts rely on that. The note quotes no value,
+    because an option can hold a password.
+    """
+
+    def __call__(
+        self,
+        parser: argparse.ArgumentParser,
+        namespace: argparse.Namespace,
+        values: object,
+        option_string: str | None = None,
+    ) -> None:
+        assert isinstance(parser, _Parser)
+        if option_string and parser.given.setdefault(self.dest, values) != values:
+            complain(
+                f"# note: {option_string} was given more than once, and only its last value "
+                "counts. Give it only once"
+            )
+        setattr(namespace, self.dest, values)
+
+
 class _Parser(argparse.ArgumentParser):
     """A parser that reports an error in one line, without argparse's long usage text."""
 
@@ -54,6 +78,9 @@ class _Parser(argparse.ArgumentParser):
         super().__init__(*args, **{"allow_abbrev": False, "formatter_class": _Formatter, **kwargs})
         # Reject an empty value for every option that is declared without a `type`.
         self.register("type", None, not_empty)
+        self.register("action", None, _StoreLast)
+        self.given: dict[str, object] = {}
+        """The first value of each option on the command line that is being parsed."""
 
     def error(self, message: str) -> NoReturn:
         self.exit(MISTAKE, f"{self.prog}: {message}; see {self.prog} --help\n")
@@ -66,6 +93,7 @@ class _CommandParser(_Parser):
     """
 
     def parse_known_args(self, args: Any = None, namespace: Any = None) -> Any:  # noqa: ANN401
+        self.given.clear()
         found, rest = super().parse_known_args(args, namespace)
         while rest and hasattr(found, "paths"):
             more, left = super().parse_known_args(rest)

@@ -169,6 +169,23 @@ def test_command_help_fits_40_lines_and_has_two_valid_examples(command):
     assert [_parser().parse_args(each.split()).command for each in examples] == [command] * 2
 
 
+@pytest.mark.parametrize(
+    ("line", "option", "kept"),
+    [
+        ("purge --user a --user b", "--user", {"user": "b"}),
+        ("access -o text --output json", "--output", {"output": "json"}),
+        ("disable x -n a --namespace=b", "--namespace", {"namespace": "b"}),
+        ("run --workers 1 --workers 2", "--workers", {"workers": "2"}),
+        ("purge --user b --user b", "", {"user": "b"}),
+        ("create user x --group a --group b", "", {"group": ["a", "b"]}),
+    ],
+)
+def test_option_that_is_repeated_with_another_value_gets_a_note(capsys, line, option, kept):
+    assert vars(_parser().parse_args(line.split())).items() >= kept.items()
+    note = f"{option} was given more than once, and only its last value counts. Give it only once"
+    assert capsys.readouterr().err == (f"# note: {note}\n" if option else "")
+
+
 def test_parser_accepts_configuration_flag_that_help_does_not_list():
     assert _parser().parse_args(["purge", "--user=a", "--workers=3"]).workers == "3"
 
