@@ -38,7 +38,7 @@ def manifests_of_rows(
     manifests = []
     conflicts = []
     skipped = defaultdict(list)
-    surprises = defaultdict(list)
+    new_people = []
     # A person who is listed as both active and not active must not get an account.
     first_lines = {("username", user_key(name)): line for line, name in listed.inactive.items()}
     for person in listed.people:
@@ -61,13 +61,10 @@ def manifests_of_rows(
             conflicts.append((line, conflict))
         else:
             manifests.append(manifest)
-            for surprise in _describe_surprises(person):
-                surprises[surprise].append(spec["username"])
+            new_people.append(person)
             for doubt in target.taken.describe_doubts(new):
                 report.say(f"warning: {listed.at(line, doubt)}")
-    for surprise, names in surprises.items():
-        shown = ", ".join(names) if surprise.names_everybody else join_names(names)
-        report.note(f"{surprise.fact}: {shown}. {surprise.advice}")
+    _note_surprises(new_people, report)
     for why, names in skipped.items():
         report.note(f"these people are skipped, because they {why}: {join_names(names)}")
     if enabled := list(filter(target.taken.is_enabled, listed.inactive.values())):
@@ -78,6 +75,16 @@ def manifests_of_rows(
     code = ERROR if listed.mistakes else FAILED if conflicts else 0
     listed.mistakes += conflicts
     return manifests, code
+
+
+def _note_surprises(people: list[Person], report: Report) -> None:
+    usernames = defaultdict(list)
+    for person in people:
+        for surprise in _describe_surprises(person):
+            usernames[surprise].append(person.fields["username"])
+    for surprise, names in usernames.items():
+        shown = ", ".join(names) if surprise.names_everybody else join_names(names)
+        report.note(f"{surprise.fact}: {shown}. {surprise.advice}")
 
 
 def _describe_surprises(person: Person) -> Iterator[_Surprise]:

@@ -15,7 +15,6 @@ from controller.commands.reading.findings import MAX_SUGGESTIONS
 from controller.commands.reading.header import MAX_COLUMNS
 from controller.commands.reading.kustomize import BUILD_SECONDS
 from controller.commands.reading.peoplelist import MAX_ACCESS_COLUMNS, MAX_LIST_BYTES, MAX_PEOPLE
-from controller.commands.reading.titles import MAX_TITLE
 from controller.commands.validate.references import MAX_NESTED_GROUPS
 from controller.commands.writing.manifest import LARGEST_OBJECT
 from controller.commands.writing.repository import MAX_SEARCHED_FILES
@@ -96,7 +95,6 @@ _SECTIONS: Final[dict[str, tuple[str, dict[str, str]]]] = {
             "`--from-csv`: people in it": f"{MAX_PEOPLE:,}",
             "`--from-csv`: cells in a row": f"{MAX_COLUMNS:,}",
             "`--from-csv`: columns about access": f"{MAX_ACCESS_COLUMNS}",
-            "`--from-csv`: characters of a title that are read": f"{MAX_TITLE}",
             "files that are searched around the folder of `--output`": f"{MAX_SEARCHED_FILES:,}",
             "an object that `export` or `import-bootstrap` writes": _size(LARGEST_OBJECT),
         },
