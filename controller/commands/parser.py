@@ -7,7 +7,6 @@ from typing import Any, NoReturn
 
 from controller.commands.flags.values import namespace, not_empty
 from controller.commands.table import COMMANDS, PROGRAM, Command
-from controller.commands.terminal.output import complain
 from controller.version import VERSION
 
 MISTAKE = 2
@@ -64,6 +63,9 @@ class _StoreLast(argparse.Action):
     ) -> None:
         assert isinstance(parser, _Parser)
         if option_string and parser.given.setdefault(self.dest, values) != values:
+            # That module needs SIGPIPE, and the entry point must first refuse a system without it.
+            from controller.commands.terminal.output import complain  # noqa: PLC0415
+
             complain(
                 f"# note: {option_string} was given more than once, and only its last value "
                 "counts. Give it only once"

@@ -74,24 +74,26 @@ def test_doctor_reports_locked_out_account_that_regained_group_or_password(bed, 
 @pytest.mark.parametrize("why", ["disabled", "deleted", "disabled and deleted"])
 def test_doctor_advises_waiting_while_only_the_logout_is_missing(bed, why, has_dates):
     bed.lldap.hooks += [] if has_dates else [without_dates]
-    if why != "deleted":
-        planning.apply(bed, [person("ann", disabled=why != "disabled")])
+    disabled = [person("ann", disabled=True)]
+    if why == "disabled and deleted":
+        planning.apply(bed, disabled)
     if why != "disabled":
         bed.delete(USER, "ann")
         wait(bed)
         bed.clock.advance((recycle_state_of(bed, "ann").lock_out_at - bed.clock.now()).seconds - 1)
     with another_lock_out_running(bed):
         if why == "disabled":
-            bed.merge(USER, "ann", {"spec": {"disabled": True}})
+            planning.apply(bed, disabled)
         bed.run(3)
         code, said = strict_doctor(bed)
     assert not has_own_password(bed, "ann")
     assert "can still log in" not in said
+    # Without password dates, a repeated lock-out leaves no trace in lldap.
     if has_dates or why != "disabled and deleted":
         assert code == 1
         assert "but their lock-out is not complete yet: ann\n" in said
         assert "-> wait, and run doctor again" in said
-        assert "(Progressing)" not in said
+        assert "1 finding needs attention" in said
     wait(bed)
     assert "lock-outs" not in strict_doctor(bed)[1]
 

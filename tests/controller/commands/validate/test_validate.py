@@ -38,7 +38,7 @@ spec:
     - family
     - famliy
 """
-    code, lines = validate(text, "--namespace=people")
+    code, lines = validate(text, namespace="people")
     assert code == 1
     assert [line.replace(" LldapUser people/ida:", "…") for line in lines] == [
         "<stdin>:11:… metadata.labels.example.org/floor: must be text: put it in quotes",
