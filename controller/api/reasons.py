@@ -138,7 +138,7 @@ class Reason(enum.StrEnum):
         (
             "lldap does not match the object's spec yet. The message names the differences. "
             "During an object's first reconcile, Ready can be Unknown with this reason. A disabled "
-            "or expired LldapUser has it until the account's sessions have ended."
+            "or expired LldapUser has this reason until the account's sessions have ended."
         ),
         (
             "Wait a few seconds, or some minutes for many leavers on a slow lldap. If the reason "

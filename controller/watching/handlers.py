@@ -11,6 +11,7 @@ from controller.api import (
     LLDAP_MEMBERSHIP,
     LLDAP_USER,
     PAUSED_ANNOTATION,
+    DeletionPolicy,
     Kind,
 )
 from controller.api.names import GROUPS_READY, SUCCESSOR_ANNOTATION
@@ -243,18 +244,23 @@ class KindHandler:
         return groups is not None and groups["status"] == "True" and is_ready(obj)
 
     def _schedule_end_of_access(self, obj: Object) -> None:
-        """Let a pending lock-out, an expiry or an LldapUser's deletion go before other work.
+        """Let a pending lock-out, an expiry or the deletion of an account go before other work.
 
         No other edit does so, because most edits that remove a member are one half of a move. The
         removal would overtake the other half, and the person would be in neither group.
         """
         resource = Resource(obj)
-        if self._kind is LLDAP_USER and resource.deleting:
+        if self._kind is LLDAP_USER and resource.deleting and not self._may_stay(resource):
             self._queues.add(resource.kind, resource.key, PRIORITY_DELETED)
         ended = ready_of(resource.recorded).get("reason") in {Reason.DISABLED, Reason.EXPIRED}
         if resource.spec.get("disabled") and not ended:
             self._queues.set_timer(resource, 0)
         self._queues.set_expiry_timer(resource, overdue=not ended)
+
+    def _may_stay(self, user: Resource) -> bool:
+        """Return whether a deleted LldapUser's account is retained, or may get a successor."""
+        is_wanted = any(not each.deleting for each in self._competitors(lldap_name_of(user)))
+        return is_wanted or user.spec.get("deletionPolicy") == DeletionPolicy.RETAIN
 
     def _is_foreign(self, *states: Object) -> bool:
         return all(service_of(state, self._instance) is Service.FOREIGN for state in states)

@@ -31,7 +31,7 @@ PRIORITY_TURN = 200
 PRIORITY_DUE = 100
 """The priority of objects' timers and of urgent access changes, such as a lock-out or an expiry."""
 PRIORITY_DELETED = 75
-"""The priority of deleted LldapUsers, and of most lock-outs in the recycle bin.
+"""The priority of deletions of accounts, and of most lock-outs in the recycle bin.
 
 It is below PRIORITY_DUE, so that a disabled or expired account does not wait for a mass deletion.
 """

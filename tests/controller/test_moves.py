@@ -155,3 +155,24 @@ def test_leaver_is_logged_out_before_other_people_have_moved():
     bed.clear_logs()
     bed.settle()
     assert order(bed, LOGIN, ADD) == [LOGIN, *[ADD] * 5]
+
+
+@pytest.mark.parametrize("how", ["retained", "handed over"])
+def test_deletion_that_keeps_the_account_does_not_overtake_the_accounts_new_group(how):
+    bed = Bed()
+    names = people(bed, 6)
+    bed.group("mail", includeGroups=["staff", "tenth"])
+    bed.settle()
+    counts = count_people_outside(bed, names, "mail")
+    bed.group("tenth")
+    for name in names:
+        if how == "retained":
+            bed.user(name, groups=["tenth"], deletionPolicy="Retain")
+        else:
+            bed.user(f"new-{name}", username=name, email=f"{name}@example.org", groups=["tenth"])
+        bed.delete("LldapUser", name)
+    deliver_events(bed)
+    bed.run(10)
+    # The kinds take turns, so one LldapUser can come before the LldapGroup.
+    assert max(counts) <= 1
+    assert Directory(bed).members("tenth") >= set(names[1:])

@@ -113,8 +113,9 @@ class Taken:
             return None
         return (
             f"the e-mail address of {username} differs: the row has {quoted(address)}, but "
-            f"{holder} has {quoted(known)}. If this is the same person, change the address there "
-            "first. Only another person needs another username"
+            f"{holder} has {quoted(known)}. If this is the same person, correct the row, or "
+            "change the address in the person's manifest and apply it. Only another person needs "
+            "another username"
         )
 
     def describe_conflicts(self, new: Resource) -> Iterator[str]:

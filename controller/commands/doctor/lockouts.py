@@ -31,9 +31,9 @@ _FIND_CAUSE = (
     'Mail and click "Save changes", and then click "Modify password"'
 )
 _WAIT = (
-    "wait, and run doctor again, because a slow lldap needs a few seconds for the logout of each "
-    "account. A restart of the operator would begin these lock-outs again. If the list is no "
-    "shorter after a minute, fix the other findings, and read the operator's log"
+    "wait, and run doctor again. The operator still has to end their sessions, which takes a slow "
+    "lldap a few seconds for each account, and a restart would begin these lock-outs again. If the "
+    "list is no shorter after a minute, fix the other findings, and read the operator's log"
 )
 _BEING_DISABLED = f"{Reason.PROGRESSING}: .* is being disabled"
 
@@ -49,9 +49,9 @@ def check_lock_outs(site: Inventory, findings: DoctorFindings) -> None:
     for user in sorted(site.directory.users, key=lambda each: each.id):
         if is_locked_out(user) and user.id not in members:
             continue
-        access, fix = _describe_access(user, is_member=user.id in members)
         state = recycle_state(user)
         owner = _object_of(site, user)
+        access, fix = _describe_access(user, None if state else owner, is_member=user.id in members)
         if state:
             if state.is_of(site.settings) and (
                 state.is_locked_out or state.lock_out_at <= site.now
@@ -67,12 +67,15 @@ def check_lock_outs(site: Inventory, findings: DoctorFindings) -> None:
         findings.attention(_SUBJECT, f"{found}: {join_names(accounts)}", fix, explains=explains)
 
 
-def _describe_access(user: User, *, is_member: bool) -> tuple[str, str]:
+def _describe_access(user: User, owner: Resource | None, *, is_member: bool) -> tuple[str, str]:
     """Return the words for the access that remains to an account, and the remedy."""
     if not (is_locked_out(user) or is_being_locked_out(user)):
         return "can still log in", _FIND_CAUSE
     if is_member:
         return "are still in a group", _FIND_CAUSE
+    if owner and trouble_of(owner).get("reason") != Reason.PROGRESSING:
+        # The lock-out has failed or was paused, so the present password may not be the operator's.
+        return "their lock-out is not complete, so they may be able to log in", _FIND_CAUSE
     return "their lock-out is not complete yet", _WAIT
 
 

@@ -143,7 +143,7 @@ class Access(NamedTuple):
 
 
 REMOVE_LEAVERS: Final = "the rows of the people who must have no account, and then the column"
-"""What to remove from a list with a doubtful column. That step is right whatever it means."""
+"""What to remove from a list with a doubtful column, so that no leaver gets an account."""
 # The message does not quote the cell, which may be a password if the row is shifted.
 _UNCLEAR: Final = Access(
     mistake=f"it is not clear whether the person is active. Remove {REMOVE_LEAVERS}. Or write "
@@ -217,10 +217,10 @@ def may_limit_access(title: str, cells: set[str]) -> bool:
 def marks_nobody(title: str, cells: list[str]) -> bool:
     """Return whether several people all have the same cell, whose meaning is not known.
 
-    Such a column tells no leaver from the other people. A date or a word such as `Inactive` is
-    known, and so is each cell that is clear under a clear title.
+    Such a column does not distinguish leavers from other people. A date or a word such as
+    `Inactive` is known, and so is each cell that is clear under a clear title.
     """
-    if len(cells) < 2 or len(set(cells)) > 1:
+    if len(cells) < 2 or len(set(map(_reduced, cells))) > 1:
         return False
     cell = cells[0]
     if (topic := topic_of(title)) and not AccessColumn(topic, [cell]).read(cell).mistake:
@@ -248,6 +248,9 @@ def _read_end(cell: str) -> Access:
     if _FILE_TIME.fullmatch(cell):
         time = _FILE_TIME_START + datetime.timedelta(seconds=int(cell) // 10**7)
         return Access(expiry=f"{time:%Y-%m-%dT%H:%M:%SZ}")
+    if not re.search(r"\d", cell):
+        advice = f"Remove {REMOVE_LEAVERS}. Or write each date as YYYY-MM-DD"
+        return Access(mistake=f"the cell is not a date. {advice}")
     try:
         expiry = expiry_of(cell)
     except ValueError as error:

@@ -226,9 +226,9 @@ class LockOuts:
         locked = self.sessions.replace_password(user, password)
         date = password_date(locked) if locked else ""
         begun = UnconfirmedLockOut(password, date, verify_at=self.clock.monotonic() + SECOND)
-        # Write the password record again in case the first write failed. Without the record, the
-        # random password would later be mistaken for a password that the person chose. The first
-        # write is also skipped for an account that was locked out before.
+        # Write the password record again, in case the first write failed, or was skipped because
+        # the account was already locked out. Without the record, the random password would later be
+        # mistaken for a password that the person chose.
         with failures.deferred():
             self._record_revoking(locked or user, record)
         if failures.first is None:

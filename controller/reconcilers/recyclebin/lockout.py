@@ -176,7 +176,7 @@ class BinLockOut:
         failures.raise_first()
 
     def _remember_on_deleted_member(self, user_id: str) -> None:
-        """Store its emptied groups on an account that is in the recycle bin too.
+        """If the account is in the recycle bin too, store the emptied groups that it was in.
 
         A restore of a group skips such an account, so the account's own restore must add it.
         """

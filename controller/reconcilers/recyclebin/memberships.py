@@ -16,7 +16,7 @@ from controller.access.plan import decide_one
 from controller.access.specs import allows, is_exact, says_retain
 from controller.access.verdict import Cause
 from controller.ownership.entries import Entry, is_reserved
-from controller.ownership.recyclestate import RecycleState, Remembered, recycle_state
+from controller.ownership.recyclestate import RecycleState, Remembered, is_past_delay, recycle_state
 from lldap import Group, User
 
 Pair = tuple[User, Group]
@@ -92,7 +92,8 @@ def _remembered_pairs(
     """Yield the account, the group and `is_retained` for each membership stored on the entry.
 
     A membership is skipped if its other side no longer exists, or is an emptied group or an account
-    in the recycle bin.
+    in the recycle bin. Before 0.12.1, an account stored its groups only at its lock-out. Such an
+    account is not skipped during its deletion delay, because its membership would be lost.
     """
     if isinstance(entry, User):
         for each in sorted(state.memberships, key=lambda each: each.group_id):
@@ -102,7 +103,7 @@ def _remembered_pairs(
                 yield entry, group, each.is_retained
     elif noted := {each.uuid: each for each in state.memberships}:
         for user in sorted(view.mirror.users(), key=lambda each: each.id):
-            if user.uuid in noted and not recycle_state(user):
+            if user.uuid in noted and not (is_past_delay(user) or _noted_in(user, entry)):
                 yield user, entry, noted[user.uuid].is_retained
 
 

@@ -159,7 +159,7 @@ def test_changed_address_is_named_and_no_second_account_is_advised(cli_bed, flag
     code, out, err = printed(cli_bed, "Bob,robert@example.org", flags)
     assert (code, out, "Choose another" in err) == (1, "", False)
     assert 'address of bob differs: the row has "robert@example.org", but ' in err
-    assert 'has "bob@by-hand.example". If this is the same person, change the address' in err
+    assert 'has "bob@by-hand.example". If this is the same person, correct the row' in err
 
 
 def test_notes_name_every_new_person_with_an_expiry_under_the_column_that_gave_it(cli_bed):

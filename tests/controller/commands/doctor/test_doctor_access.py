@@ -98,13 +98,19 @@ def test_doctor_advises_waiting_while_only_the_logout_is_missing(bed, why, has_d
     assert "lock-outs" not in strict_doctor(bed)[1]
 
 
-def test_doctor_says_that_a_person_can_log_in_if_the_lock_out_cannot_replace_the_password(bed):
+@pytest.mark.parametrize(
+    ("hooks", "words"),
+    [([], "but can still log in"), ([without_dates], "so they may be able to log in")],
+    ids=["0.6.3", "0.6.2"],
+)
+def test_doctor_warns_of_a_login_if_the_lock_out_cannot_replace_the_password(bed, hooks, words):
+    bed.lldap.hooks += hooks
     bed.lldap.hooks.append(only("/auth/opaque/register/finish", answer(Response(400))))
     bed.merge(USER, "ann", {"spec": {"disabled": True}})
     bed.run(3)
     code, said = strict_doctor(bed)
     assert has_own_password(bed, "ann")
-    assert (code, "but can still log in: ann\n" in said) == (1, True)
+    assert (code, f"{words}: ann\n" in said, "-> wait" in said) == (1, True, False)
 
 
 def test_doctor_reports_disabled_account_that_was_recreated_in_lldap(bed):

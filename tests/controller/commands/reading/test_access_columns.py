@@ -140,7 +140,7 @@ def test_file_time_of_active_directory_becomes_the_expiry(read):
         ("Aktiv", ("ja", "nein"), 2, "active. Remove the rows"),
         ("Disabled", ("no", "soon"), 3, "active. Remove the rows"),
         ("Termination Date", ("", "03/06/2040"), 3, "can mean 2040-03-06 or 2040-06-03"),
-        ("Last day", ("", "summer"), 3, "YYYY-MM-DD"),
+        ("Last day", ("", "left"), 3, "not a date. Remove the rows"),
         ("Project end", ("", END), 1, "title. Remove the rows"),
         ("Locked until", ("", END), 1, "title. Remove the rows"),
         ("Expires (password)", ("", END), 1, "title. Remove the rows"),
