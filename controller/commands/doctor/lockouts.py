@@ -73,7 +73,9 @@ def _describe_access(user: User, owner: Resource | None, *, is_member: bool) -> 
         return "can still log in", _FIND_CAUSE
     if is_member:
         return "are still in a group", _FIND_CAUSE
-    if owner and trouble_of(owner).get("reason") != Reason.PROGRESSING:
+    # The objects are read after lldap, so an LldapUser may already report the end of its lock-out.
+    is_progressing = owner is not None and trouble_of(owner).get("reason") == Reason.PROGRESSING
+    if owner and not (is_progressing or reports_lock_out(owner)):
         # The lock-out has failed or was paused, so the present password may not be the operator's.
         return "their lock-out is not complete, so they may be able to log in", _FIND_CAUSE
     return "their lock-out is not complete yet", _WAIT

@@ -7,6 +7,7 @@ import pytest
 
 from controller.api import INSTANCE_LABEL
 from controller.api.names import OWNER_ATTRIBUTE, RECYCLE_BIN_ATTRIBUTE
+from controller.commands.doctor import command
 from controller.ownership.recyclestate import format_time, recycle_state
 from lldap import Target
 from sandbox.lldap.exchange import Response
@@ -96,6 +97,22 @@ def test_doctor_advises_waiting_while_only_the_logout_is_missing(bed, why, has_d
         assert "1 finding needs attention" in said
     wait(bed)
     assert "lock-outs" not in strict_doctor(bed)[1]
+
+
+def test_doctor_advises_no_restart_if_a_lock_out_ends_after_it_has_read_lldap(bed, monkeypatch):
+    with another_lock_out_running(bed):
+        planning.apply(bed, [person("ann", disabled=True)])
+    check_base_dn = command.check_base_dn
+
+    def finish_lock_out_first(*arguments):
+        wait(bed)
+        check_base_dn(*arguments)
+
+    monkeypatch.setattr(command, "check_base_dn", finish_lock_out_first)
+    _, said = strict_doctor(bed)
+    assert bed.ready(USER, "ann") == ("True", "Disabled")
+    assert "not complete yet: ann\n" in said
+    assert "restart the operator" not in said
 
 
 @pytest.mark.parametrize(
