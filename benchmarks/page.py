@@ -21,7 +21,7 @@ from benchmarks import (
     waits,
 )
 from benchmarks.results import Kept, Run, medians, values_of
-from benchmarks.throughput import DELETED_USERS, NEW_USERS, SWITCHES, WITH_GROUPS, WITH_PASSWORDS
+from benchmarks.throughput import DELETED_USERS, NEW_USERS, WITH_GROUPS, WITH_PASSWORDS
 
 BEGIN = "<!-- {}: begin (written by make bench-targets) -->"
 END = "<!-- {}: end -->"
@@ -39,7 +39,7 @@ _TIMED = (
     validating.SCENARIO,
     planning.SCENARIO,
 )
-_PER_USER = ("reconciles per object", "lldap calls per object", "API calls per object", SWITCHES)
+_PER_USER = ("reconciles per object", "lldap calls per object", "API calls per object")
 _WAITS = (waits.AT_START, waits.LATER, waits.RESTART, waits.POLL, waits.UNDONE, waits.PEAK)
 _LOCK_OUTS = (lockouts.LOGIN, lockouts.SECONDS, lockouts.WAIT)
 _LEAVERS = (
@@ -92,7 +92,7 @@ def write_pages(docs: Path, kept: Kept, only: Collection[str] = ()) -> None:
     _replace_tables(
         docs / "benchmarks.md",
         only,
-        baselines=_table(baselines, (*_COSTS, SWITCHES), kept.runs),
+        baselines=_table(baselines, _COSTS, kept.runs),
         requests=_table(own(*_COMPARED), _PER_USER),
         change=_table(changes, ("p50 ms", "p99 ms")),
         lockouts=_table(own(*lockouts.SCENARIOS, leavers.TIME_OUT), _LOCK_OUTS),

@@ -17,6 +17,8 @@ from benchmarks.seeding import seed_users
 SECONDS_PER_OBJECT = 0.3
 PATIENCE = 60.0
 RATE = "objects per second"
+# Most context switches come from the workers, which release the interpreter lock at each socket
+# call.
 SWITCHES = "context switches per object"
 VOLUNTARY = "of these, voluntary"
 _WRITE = re.compile(CALLS + r'\{operation="(create|update|delete|add|remove)\w+",outcome="ok"')
