@@ -2,6 +2,7 @@
 
 import argparse
 from collections.abc import Collection, Sequence
+from contextlib import suppress
 from itertools import pairwise
 from typing import Any, NoReturn
 
@@ -86,6 +87,12 @@ class _Parser(argparse.ArgumentParser):
 
     def error(self, message: str) -> NoReturn:
         self.exit(MISTAKE, f"{self.prog}: {message}; see {self.prog} --help\n")
+
+    def _print_message(self, message: str, file: Any = None) -> None:  # noqa: ANN401
+        # `with_checked_output` reports a failed write. argparse leaves the error to it only in
+        # later patch releases of Python 3.11, and Debian 12 has 3.11.2.
+        with suppress(OSError):
+            super()._print_message(message, file)
 
 
 class _CommandParser(_Parser):
