@@ -25,7 +25,7 @@ REPLACED = "moves: LldapMemberships are replaced"
 SCENARIOS = (SPLIT, REPLACED)
 
 PEOPLE = "people who were out"
-LONGEST = "longest time out, s"
+LONGEST = "longest time without access, s"
 
 POLL_SECONDS = 0.02
 OUTAGE_SECONDS = 5.0

@@ -251,7 +251,7 @@ LEAVERS = (
     *(_compared(each, lockouts.SECONDS, release.V0_11, 1.1) for each in lockouts.SCENARIOS),
 )
 MOVES = tuple(
-    Target(each, f"longest time out, against twice {release.V0_11} or 2 s", _out_against_bound, 1)
+    Target(each, f"{moves.LONGEST}, against twice {release.V0_11} or 2 s", _out_against_bound, 1)
     for each in moves.SCENARIOS
 )
 TARGETS = (*LEAVERS, *MOVES, *SMALL_LLDAP, *WAITS, *GUEST, *COSTS, *POLLING, *GROWTH)

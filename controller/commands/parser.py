@@ -89,8 +89,8 @@ class _Parser(argparse.ArgumentParser):
         self.exit(MISTAKE, f"{self.prog}: {message}; see {self.prog} --help\n")
 
     def _print_message(self, message: str, file: Any = None) -> None:  # noqa: ANN401
-        # `with_checked_output` reports a failed write. argparse leaves the error to it only in
-        # later patch releases of Python 3.11, and Debian 12 has 3.11.2.
+        # Ignore a failed write here, because `with_checked_output` records and reports the failure.
+        # Newer versions of argparse do the same, but Debian 12's Python 3.11.2 raises the error.
         with suppress(OSError):
             super()._print_message(message, file)
 

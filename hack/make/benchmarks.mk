@@ -19,7 +19,7 @@ bench-polling: $(BENCH)/.set-up ## measure the polling of lldap, also with large
 bench-costs: $(BENCH)/.set-up ## compare the cost per user with the last release and with kopf; COUNT=, ONLY=
 	$(BENCH)/bin/python -m benchmarks costs $(if $(COUNT),--count $(COUNT)) $(if $(ONLY),--only '$(ONLY)')
 
-bench-memory: $(BENCH)/.set-up ## measure the peak memory with 9,000 users in three groups each; COUNT=100 makes it 900
+bench-memory: $(BENCH)/.set-up ## measure the peak memory with 9,000 users in three groups each (takes about half an hour); COUNT=100 makes it 900
 	$(BENCH)/bin/python -m benchmarks memory $(if $(COUNT),--count $(COUNT))
 
 bench-bootstrap: $(BENCH)/.set-up ## compare with lldap's bootstrap.sh; BOOTSTRAP= and SET_PASSWORD= are paths; COUNT=
