@@ -361,14 +361,16 @@ def _may_be_from_photos(error: Unavailable) -> bool:
     """Return whether lldap may have failed because one request loaded too many photos.
 
     The connection breaks if lldap runs out of memory, and the repeated request then finds the port
-    closed. A proxy reports that with an error of its own, such as HTTP 502. And the lists of one
-    request can keep each other waiting until lldap gives up on a connection to its database. An
-    error that began a pause does not count, because lldap is usually only slow and still works on
-    that request.
+    closed. A proxy reports both with HTTP 502. And the lists of one request can keep each other
+    waiting until lldap gives up on a connection to its database.
+
+    A request that timed out does not count, because lldap is usually only slow and still works on
+    that request. A proxy's other errors do not count either. They may come from a rate limit, and
+    a read in small batches needs more requests, so it would exceed that limit again and again.
     """
     got_no_database = type(error) is Unavailable and bool(error.server_text)
-    is_lost = type(error) in _LOST_CONNECTION or error.intercepted
-    return got_no_database or (is_lost and not (error.timed_out or error.is_overload))
+    is_lost = type(error) in _LOST_CONNECTION and not error.timed_out
+    return got_no_database or is_lost or error.is_bad_gateway
 
 
 def _page_size(users: Sequence[ListedUser]) -> int:

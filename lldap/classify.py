@@ -99,6 +99,7 @@ def interception_error(answer: Answer) -> errors.LldapError:
     kind = _INTERCEPTED.get(answer.status, errors.BadAnswer)
     error = kind(describe_interception(answer.status))
     error.intercepted = True
+    error.is_bad_gateway = answer.status == 502
     return error
 
 

@@ -43,6 +43,9 @@ class LldapError(Exception):
     If so, the message gives advice about the proxy. The exception's class keeps its usual meaning.
     """
 
+    is_bad_gateway = False
+    """Whether a proxy has responded with HTTP 502, as it does if it cannot reach lldap."""
+
     is_internal = False
     """Whether lldap itself has reported that it or its database failed, as with HTTP 500."""
 

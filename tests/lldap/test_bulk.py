@@ -88,6 +88,21 @@ def test_read_directory_uses_small_batches_after_pool_timeout_or_lost_response(f
         assert (bed.client.read_directory(), bed.requests()) == (whole, (requests, 0))
 
 
+@pytest.mark.parametrize("status", [403, 500, 503])
+def test_read_directory_needs_no_further_requests_after_proxy_error_other_than_502(status):
+    """A rate limit may have refused the read, and would refuse a read in small batches too."""
+    bed = RecordingTransport(6)
+    whole = bed.client.read_directory()
+    bed.requests()
+    bed.client.read_directory()
+    usual = bed.requests()
+    bed.lldap.hooks.append(on("users", answer(Response(status))))
+    with pytest.raises(Unavailable):
+        bed.client.read_directory()
+    bed.requests()
+    assert (bed.client.read_directory(), bed.requests()) == (whole, usual)
+
+
 def test_read_directory_does_not_repeat_the_batch_that_made_lldap_run_out_of_memory():
     """Small accounts come first, so the first read has grown its batches when it meets photos."""
     bed = RecordingTransport(50, slice(-20, None), ids_first=True)
