@@ -219,8 +219,11 @@ def marks_nobody(title: str, cells: list[str]) -> bool:
 
     Such a column does not distinguish leavers from other people. A date or a word such as
     `Inactive` is known, and so is each cell that is clear under a clear title.
+
+    Only letter case may differ, because `1` and `-1` can mean opposite things. A formula's error,
+    such as `#REF!`, does not count as the same cell, because it has replaced each person's value.
     """
-    if len(cells) < 2 or len(set(map(_reduced, cells))) > 1:
+    if len(cells) < 2 or len({each.lower() for each in cells}) > 1 or cells[0].startswith("#"):
         return False
     cell = cells[0]
     if (topic := topic_of(title)) and not AccessColumn(topic, [cell]).read(cell).mistake:

@@ -263,6 +263,27 @@ def test_date_or_inactive_cell_gives_no_account_although_everybody_has_it(read, 
     assert listed.mistakes or not listed.people
 
 
+@pytest.mark.parametrize(
+    ("title", "of_ann", "of_bob", "is_ignored"),
+    [
+        ("Statut", "1", "1", True),
+        ("Status", "Aktiv", "AKTIV", True),
+        ("End date", "indefinite", "Indefinite", True),
+        ("Phone", "#REF!", "#REF!", True),
+        ("Statut", "1", "-1", False),
+        ("Account status", "1", "-1", False),
+        ("End date", "#REF!", "#REF!", False),
+        ("Status", "#N/A", "#N/A", False),
+    ],
+)
+def test_column_is_shared_only_if_cells_differ_at_most_in_case_and_are_no_formula_errors(
+    read, title, of_ann, of_bob, is_ignored
+):
+    listed = read(two_people(title, of_ann, of_bob))
+    assert bool(listed.mistakes) is not is_ignored
+    assert (f'these columns are ignored: "{title}". {IF_LEAVERS}' in listed.notes) is is_ignored
+
+
 @pytest.mark.parametrize("title", ["Enabled", "Status", "Disabled", "Termination Date"])
 def test_empty_column_about_access_changes_nothing(read, title):
     assert expiries(read(two_people(title, "", ""))) == {"ann": None, "bob": None}
