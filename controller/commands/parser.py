@@ -179,8 +179,9 @@ def new_parser(
     topics = commands.add_parser("help", help="show the help of a command")
     topics.add_argument("topic", nargs="?", choices=list(commands.choices), metavar="COMMAND")
     # Accept and ignore kubectl's options, because a shell alias may add them to every command.
+    # They share one destination, so `_StoreLast` would take two of them for a repeated option.
     for each in (parser, completion, version, topics):
-        each.add_argument(*_OF_KUBECTL, dest="ignored", help=argparse.SUPPRESS)
+        each.add_argument(*_OF_KUBECTL, action="store", dest="ignored", help=argparse.SUPPRESS)
     return parser
 
 
