@@ -39,6 +39,8 @@ def prepare_groups(
     live = target.live
     namespace = target.namespace
     known = target.group_names
+    # A team may read only its own namespace, which has no group before the team's first import.
+    knows_groups = folder or known or not live.may_list_all
     in_cluster = live.groups()
     names = (name for each in manifests for name in each.body["spec"].get("groups", ()))
     spellings: dict[str, str] = {}
@@ -48,7 +50,7 @@ def prepare_groups(
     for group, spelling in spellings.items():
         written = target.group_files.get(group)
         served = None if written else in_cluster.get(group)
-        if (folder or known) and group not in known and not is_built_in(group):
+        if knows_groups and group not in known and not is_built_in(group):
             missing += 1
             meant = nearest(group, known) if missing <= MAX_SUGGESTIONS else None
             hint = f"; the nearest is {quoted(meant)}" if meant else ""

@@ -1,5 +1,7 @@
 """Tests what `doctor`, `create` and `password` say in a cluster that several teams use."""
 
+import re
+
 import pytest
 import yaml
 
@@ -108,7 +110,7 @@ class TenantServers(BedServers):
 
 def test_create_as_tenant_finds_groups_and_names_in_the_tenants_namespace(bed, tmp_path):
     def create(line):
-        return run_on(bed, "create", *line.split(), new_servers=lambda f: TenantServers(bed, f))
+        return run_as_tenant(bed, f"create {line}")
 
     bed.group("admins", "team-a")
     bed.user("uma", "team-a")
@@ -119,6 +121,34 @@ def test_create_as_tenant_finds_groups_and_names_in_the_tenants_namespace(bed, t
     mistyped = create("user val --email val@example.org --group admin").err
     assert 'no group "admin" was found in namespace team-a; the nearest is "admins"' in mistyped
     assert "team-a/uma has that name already" in create("user uma --email u@example.org").err
+
+
+def run_as_tenant(bed, line):
+    return run_on(bed, *line.split(), new_servers=lambda flags: TenantServers(bed, flags))
+
+
+def test_create_as_tenant_names_missing_group_although_namespace_has_no_group_yet(bed):
+    err = run_as_tenant(bed, "create user tom --email tom@example.org --group sales").err
+    assert 'no group "sales" was found in namespace team-a' in err
+    assert "to do" not in err
+
+
+def test_tenant_can_run_the_commands_that_disable_and_password_advise(bed, tmp_path, monkeypatch):
+    def follow(line):
+        advice = re.findall("`kubectl lldap ([^`]*)`", run_as_tenant(bed, line).err)
+        ran = run_as_tenant(bed, next(each for each in advice if "--output" in each))
+        assert ran.code == 0, ran.said
+
+    monkeypatch.chdir(tmp_path)
+    run_as_tenant(bed, "create user tom --email tom@example.org --output accounts")
+    file = tmp_path / "accounts/team-a/users/tom.yaml"
+    bed.user("tom", "team-a", passwordPolicy="GenerateOnce")
+    bed.run(2)
+    follow("disable tom -n team-a --yes")
+    assert "disabled: true" in file.read_text()
+    follow("password tom -n team-a")
+    assert "disabled: true" not in file.read_text()
+    assert bed.ready(USER, "tom", "team-a") == ("True", "Verified")
 
 
 def test_password_of_moved_user_says_that_its_secret_may_have_stayed_behind(bed):
