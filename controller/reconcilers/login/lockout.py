@@ -85,7 +85,10 @@ class LockOuts:
             ctx.observe(self.directory.mirror.user(ctx.lldap_name))
         failures.raise_first()
         if is_done:
-            PasswordStatus(resource.status).revoked_date = password_date(ctx.observed_user)
+            status = PasswordStatus(resource.status)
+            status.revoked_date = password_date(ctx.observed_user)
+            # The lock-out is now the last change of the password. An absent date stays absent.
+            status.date = status.date and status.revoked_date
             message = f"{ctx.label} was disabled in lldap"
             self.events.normal(resource, EventReason.DISABLED, message)
             # Warn only the first time, and not when the lock-out is repeated.

@@ -47,6 +47,17 @@ def in_seconds(bed, seconds):
 
 
 @pytest.mark.parametrize("policy", ["Manage", "Generate", "InitialOnly", "Ignore"])
+@pytest.mark.parametrize("spec", [{"disabled": True}, {"expiresAt": "2020-01-01"}], ids=str)
+def test_lock_out_updates_password_modified_date_unless_policy_is_ignore(policy, spec):
+    bed, directory = alice(policy)
+    edit(bed, **spec)
+    status = bed.get("LldapUser", "alice")["status"]
+    in_lldap = directory.user("alice").columns["password_modified_date"]
+    assert status["passwordRevokedDate"] == in_lldap
+    assert status.get("passwordModifiedDate") == (None if policy == "Ignore" else in_lldap)
+
+
+@pytest.mark.parametrize("policy", ["Manage", "Generate", "InitialOnly", "Ignore"])
 def test_disabling_user_revokes_all_access_and_enabling_restores_access_in_spec(policy):
     bed, directory = alice(policy)
     old, uuid = password(bed), directory.uuid("alice")
