@@ -1,11 +1,13 @@
 """Checks that the operator writes nothing in a steady state, even with many objects."""
 
+import math
 from dataclasses import dataclass
 
 from controller.api import DRY_RUN_ANNOTATION, PAUSED_ANNOTATION
-from lldap.bulk import USERS_TOGETHER
+from lldap.bulk import SMALL_DIRECTORY, USERS_TOGETHER
 from tests.support.accounts import attributes, reference
 from tests.support.bed import Bed
+from tests.support.directory import Directory
 
 RESYNC_SECONDS = 660.0
 RESYNCS = 3
@@ -17,7 +19,10 @@ class Rest:
     """The requests that the operator made during resyncs in which nothing had changed."""
 
     objects: int
-    users: int
+    accounts: int
+    """The number of accounts in lldap, including the operator's own."""
+    missing: int
+    """The number of LldapUsers that have no account, because they are paused or in dry-run."""
     api_writes: list[tuple[str, str]]
     mutations: list[str]
     queries: int
@@ -26,11 +31,11 @@ class Rest:
     def good(self):
         """Whether the operator wrote nothing, and read lldap in batches instead of per object.
 
-        A resync may make four queries, and one more for each full batch of accounts. A run without
+        A resync makes one bulk read, and one request that checks lldap's private key. A run without
         any query also fails, because then no resync has read lldap.
         """
         quiet = not self.api_writes and not self.mutations
-        per_resync = 4 + self.users // USERS_TOGETHER
+        per_resync = _queries_of_bulk_read(self.accounts, self.missing) + 1
         return quiet and 0 < self.queries <= per_resync * RESYNCS
 
     def __str__(self):
@@ -38,6 +43,25 @@ class Rest:
             f"rest: {self.objects} objects over {RESYNCS} resyncs: {len(self.api_writes)} writes "
             f"to Kubernetes, {len(self.mutations)} mutations in lldap, {self.queries} queries"
         )
+
+
+def _queries_of_bulk_read(accounts, missing):
+    """Return the number of requests in the steps that the docstring of `lldap.bulk` lists.
+
+    The search for other accounts takes one request, because `fill` creates no large group.
+    """
+    if accounts + missing <= SMALL_DIRECTORY:
+        return 1
+    known = math.ceil(accounts / USERS_TOGETHER)
+    # An account that lldap did not have at the last read may exist now, and have a large photo.
+    # So those ids are requested in batches that begin with one id, and then double.
+    growing = 0
+    while missing > 0:
+        missing -= min(2**growing, USERS_TOGETHER)
+        growing += 1
+    search = 1
+    groups_and_schema = 1
+    return known + growing + search + groups_and_schema
 
 
 def fill(bed, users, groups):
@@ -74,4 +98,7 @@ def at_rest(objects):
     bed.clear_logs()
     bed.run(RESYNCS * RESYNC_SECONDS, step=220)
     made = ATTRIBUTES + groups + 2 * users
-    return Rest(made, users, bed.api_writes(), bed.mutations(), len(bed.operations()))
+    directory = Directory(bed)
+    created = sum(directory.has_user(f"user-{number}") for number in range(users))
+    queries = len(bed.operations())
+    return Rest(made, created + 1, users - created, bed.api_writes(), bed.mutations(), queries)
