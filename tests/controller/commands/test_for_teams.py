@@ -98,14 +98,18 @@ def client_denied(bed, is_denied):
 
 
 class TenantServers(BedServers):
-    """Servers for a user who may read only the namespace team-a, which is that of the context."""
+    """Servers for a user who may read only team-a. `context` is the kubeconfig's namespace."""
 
-    def __init__(self, bed, flags):
+    def __init__(self, bed, flags, context):
         rest = client_denied(bed, lambda path: "/namespaces/team-a/" not in path)
-        super().__init__(bed, flags, {}, namespace="team-a", rest=rest)
+        super().__init__(bed, flags, {}, namespace=context, rest=rest)
 
     def use_operator(self):
         raise NotAllowedError(Permission("list", "", "clusterrolebindings"))
+
+
+def run_as_tenant(bed, line, context="team-a"):
+    return run_on(bed, *line.split(), new_servers=lambda flags: TenantServers(bed, flags, context))
 
 
 def test_create_as_tenant_finds_groups_and_names_in_the_tenants_namespace(bed, tmp_path):
@@ -123,10 +127,6 @@ def test_create_as_tenant_finds_groups_and_names_in_the_tenants_namespace(bed, t
     assert "team-a/uma has that name already" in create("user uma --email u@example.org").err
 
 
-def run_as_tenant(bed, line):
-    return run_on(bed, *line.split(), new_servers=lambda flags: TenantServers(bed, flags))
-
-
 def test_create_as_tenant_names_missing_group_although_namespace_has_no_group_yet(bed):
     err = run_as_tenant(bed, "create user tom --email tom@example.org --group sales").err
     assert 'no group "sales" was found in namespace team-a' in err
@@ -134,9 +134,11 @@ def test_create_as_tenant_names_missing_group_although_namespace_has_no_group_ye
 
 
 def test_tenant_can_run_the_commands_that_disable_and_password_advise(bed, tmp_path, monkeypatch):
+    """The context names no namespace, so each command depends on -n."""
+
     def follow(line):
-        advice = re.findall("`kubectl lldap ([^`]*)`", run_as_tenant(bed, line).err)
-        ran = run_as_tenant(bed, next(each for each in advice if "--output" in each))
+        advice = re.findall("`kubectl lldap ([^`]*)`", run_as_tenant(bed, line, None).err)
+        ran = run_as_tenant(bed, next(each for each in advice if "--output" in each), None)
         assert ran.code == 0, ran.said
 
     monkeypatch.chdir(tmp_path)
