@@ -60,12 +60,13 @@ class Inclusions:
     def note_effects(self, content: Content, report: Report) -> None:
         """Warn that the exported includeGroups may be incomplete, or may add or remove members."""
         for key, names in sorted(content.includes.items()):
-            if names and key not in content.groups_without_manifest:
+            is_written = names and key not in content.groups_without_manifest
+            # A group that has an object keeps that object's includeGroups.
+            if is_written and not content.live_objects.has_object(self._groups[key]):
                 report.note(
                     "includeGroups names only the groups through which somebody is a member now"
                 )
-                if not content.live_objects.has_object(self._groups[key]):
-                    self._note_changed_members(self._groups[key], report)
+                self._note_changed_members(self._groups[key], report)
 
     def _note_changed_members(self, group: GroupWithMembers, report: Report) -> None:
         """Report the members that applying the group's includeGroups would add or remove.

@@ -133,6 +133,23 @@ def test_export_skips_group_if_adoption_would_break_include_groups_of_another_gr
     assert directory.members("wiki") == {"alice", "bob", "app"}
 
 
+def test_export_calls_include_groups_incomplete_only_for_a_group_without_an_object():
+    def exported():
+        found = export(bed, "--group", "wiki")
+        specs = (each["spec"] for each in parse_manifests(found.out))
+        (included,) = (each["includeGroups"] for each in specs if each.get("displayName") == "wiki")
+        return included, "includeGroups names only" in found.err
+
+    bed, _ = connected()
+    bed.group("empty", "team-b")
+    bed.group("wiki", "team-b", includeGroups=["family", "empty"], deletionPolicy="Retain")
+    bed.run(5)
+    assert exported() == (["family", "empty"], False)
+    bed.delete("LldapGroup", "wiki", "team-b")
+    bed.run(5)
+    assert exported() == (["family"], True)
+
+
 @EITHER
 def test_export_avoids_object_name_already_used_by_another_group(flags):
     bed, directory = connected()
