@@ -51,7 +51,6 @@ def test_generated_files_are_up_to_date(capsys):
 
 def test_crds_folder_contains_only_generated_files_and_kustomization():
     found = {f"deploy/crds/{file.name}" for file in (ROOT / "deploy" / "crds").iterdir()}
-    # This file has no .yaml suffix, so that `kubectl apply -f deploy/crds` skips it.
     found.remove("deploy/crds/Kustomization")
     assert found == {path for path in generate.generated() if path.startswith("deploy/crds/")}
 
