@@ -6,6 +6,10 @@ BUILD_IMAGE = docker buildx build --platform linux/amd64,linux/arm64 --tag lldap
 HELM = helm=$$($(PYTHON) -m hack.tools.helm) && "$$helm"
 CHECKSUMS = cd dist && sha256sum *.* > SHA256SUMS
 
+image: ## build only the image of a release into dist/ (needs docker with buildx)
+	mkdir -p dist
+	$(BUILD_IMAGE)
+
 release: $(STAMP) ## build the wheel, image, raw manifests, chart, schemas, notes and checksums into dist/
 	rm -rf dist && mkdir dist
 	$(BIN)/python -m pip wheel --quiet --disable-pip-version-check --no-deps --no-build-isolation --wheel-dir dist .

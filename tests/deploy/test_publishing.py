@@ -72,6 +72,25 @@ def test_workflows_use_only_repo_commands_pinned_actions_and_minimal_permissions
                 assert re.search(r"@[0-9a-f]{40}$", step["uses"]), "a tag can be moved"
 
 
+def jobs_of(workflow):
+    return yaml.safe_load((ROOT / f".github/workflows/{workflow}.yaml").read_text())["jobs"]
+
+
+def test_stages_run_on_the_python_of_the_image():
+    (version,) = re.findall(r"ARG PYTHON=python:([\d.]+)-", (ROOT / "Dockerfile").read_text())
+    settings = [step.get("with", {}) for step in jobs_of("test")["test"]["steps"]]
+    assert [each["python-version"] for each in settings if "python-version" in each] == [version]
+
+
+def test_pull_requests_build_the_image_with_the_builder_and_the_command_of_a_release():
+    *actions, build = jobs_of("test")["image"]["steps"]
+    assert actions == jobs_of("release")["publish"]["steps"][: len(actions)]
+    assert build == {"run": "make image"}
+    command = make("--dry-run", "image").stdout.splitlines()[-1]
+    assert command.startswith("docker buildx build ")
+    assert command in make("--dry-run", "release").stdout.splitlines()
+
+
 def git(folder, *arguments):
     identity = ["-c", "user.name=test", "-c", "user.email=test@example.org"]
     environment = {"PATH": os.environ["PATH"], "HOME": str(folder)}
@@ -140,7 +159,7 @@ def test_release_needs_passing_tests_unless_fork_is_unchanged(
     check, unchanged, tests, is_published
 ):
     """`tests` is the result that the tests have if they run."""
-    jobs = yaml.safe_load((ROOT / ".github/workflows/release.yaml").read_text())["jobs"]
+    jobs = jobs_of("release")
     values = {"needs.check.result": check, "needs.check.outputs.unchanged": unchanged}
     is_tested = check == "success" and holds(jobs["test"]["if"], values)
     assert is_tested == (check == "success" and unchanged != "true")
