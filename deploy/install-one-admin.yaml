@@ -2316,7 +2316,7 @@ spec:
     spec:
       containers:
       - name: operator
-        image: lldap-operator:0.12.1
+        image: lldap-operator:0.12.2
         imagePullPolicy: IfNotPresent
         args:
         - run

@@ -18,6 +18,7 @@ RELEASES = (
     ("0.10.0", "6294f88e"),
     ("0.11.0", "a3c76a26"),
     ("0.12.0", "9af7a900"),
+    ("0.12.1", "566429fd"),
 )
 """Each release's version and commit, oldest first. Two commits were released as 0.1.0."""
 
