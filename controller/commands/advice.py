@@ -23,13 +23,6 @@ _COMMAND = re.compile(
     rf"""(?<!['"])\bkubectl( lldap (?:{_WITH_CLUSTER})\b|(?= -n | apply -| (?:{_VERBS})\b))"""
 )
 _FOLDER = re.compile(r"(`kubectl lldap [^`]* --output )accounts(?=[ `])")
-# Matches a command that has the example folder but no -n, up to the place before --output.
-_WITHOUT_NAMESPACE = re.compile(r"`kubectl lldap (?:(?! -n )[^`])*(?= --output accounts[ `])")
-# In the commands of these packages, -n is the namespace of the object that a message is about. In
-# `plan`, for example, -n is only the default for manifests that name no namespace.
-_OF_ONE_NAMESPACE = {
-    name for name, each in COMMANDS.items() if each.module.startswith(("create.", "people."))
-}
 
 
 def with_context(text: str, flags: Mapping[str, Any]) -> str:
@@ -37,10 +30,7 @@ def with_context(text: str, flags: Mapping[str, Any]) -> str:
 
     Commands that `_COMMAND` does not match, such as `kubectl config`, get neither option. If the
     user gave a folder with --output, it replaces the example folder in `--output accounts`.
-    A command with that folder also gets the user's -n, because a team may read no other namespace.
     """
-    if flags.get("namespace") and flags.get("command") in _OF_ONE_NAMESPACE:
-        text = _WITHOUT_NAMESPACE.sub(lambda found: f"{found[0]} -n {flags['namespace']}", text)
     if isinstance(folder := flags.get("output"), Path):
         text = _FOLDER.sub(lambda found: found[1] + printable(shlex.quote(str(folder))), text)
     given = [name for name in ("kubeconfig", "context") if flags.get(name)]
@@ -49,7 +39,7 @@ def with_context(text: str, flags: Mapping[str, Any]) -> str:
 
 
 class AdviceStream(Stream):
-    """A stream that adds the user's options to the kubectl commands in its text."""
+    """A stream that adds the user's --kubeconfig and --context to kubectl commands in its text."""
 
     def __init__(self, stream: TextIO, flags: Mapping[str, Any]) -> None:
         super().__init__(stream, lambda use: use())

@@ -8,7 +8,7 @@ import functools
 from collections.abc import Callable, Iterable
 from typing import Final, TypeVar
 
-from controller.api.commands import account_command, folder_command, user_command
+from controller.api.commands import FOLDER, account_command, user_command
 from controller.commands.servers import Servers
 from controller.commands.terminal.output import complain
 from controller.commands.terminal.text import name_or_placeholder, printable
@@ -94,6 +94,16 @@ def command_for(command: str, *users: Resource) -> str:
     return user_command(command, name, users[0].namespace, instance)
 
 
+def editing_command(command: str, user: Resource) -> str:
+    """Return the command line of `disable` or `enable` that also edits the LldapUser's manifest.
+
+    The line names the LldapUser's namespace, because a team may read no other namespace.
+    """
+    name = lldap_name_of(user)
+    options = ("-n", user.namespace, *FOLDER)
+    return account_command(command, name, options=options, instance=instance_of(user.raw))
+
+
 def enable_command(user: Resource) -> str:
     """Return the `kubectl lldap enable` command line that also edits the user's manifest file."""
-    return folder_command("enable", lldap_name_of(user), instance=instance_of(user.raw))
+    return editing_command("enable", user)

@@ -40,7 +40,7 @@ def prepare_groups(
     namespace = target.namespace
     known = target.group_names
     # A team may read only its own namespace, which has no group before the team's first import.
-    knows_groups = folder or known or not live.may_list_all
+    knows_groups = folder or known or live.has_read_namespace
     in_cluster = live.groups()
     names = (name for each in manifests for name in each.body["spec"].get("groups", ()))
     spellings: dict[str, str] = {}

@@ -44,6 +44,8 @@ class ClusterState:
     """Whether the user lacks the permissions to read the operator's settings."""
     may_list_all: bool = True
     """Whether the user may list the objects of all watched namespaces."""
+    has_read_namespace: bool = False
+    """Whether `read_namespace` has read the only namespace that the user may list."""
 
     @classmethod
     def read(cls, servers: Servers, report: Report) -> Self:
@@ -79,6 +81,7 @@ class ClusterState:
             return
         try:
             self.objects += (each for _, each in listed(servers.rest, namespace))
+            self.has_read_namespace = True
         except ApiFailure as error:
             report.note(f"could not check whether {namespace} has this name ({_why(error)})")
 

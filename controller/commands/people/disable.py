@@ -6,7 +6,7 @@ from typing import Final
 
 from controller.access.admins import WAY_BACK
 from controller.access.lockout import is_locked_out
-from controller.api.commands import FOLDER, account_command, folder_command
+from controller.api.commands import FOLDER, account_command
 from controller.api.names import PasswordState
 from controller.api.reasons import Reason
 from controller.commands.appliers.applied import CHANGE_CAUSE, applies_disabled
@@ -30,7 +30,7 @@ from controller.commands.people.users import (
     require_account,
     require_active,
 )
-from controller.commands.refusals import Batch, RefusedError, reporting
+from controller.commands.refusals import Batch, RefusedError, editing_command, reporting
 from controller.commands.servers import Servers
 from controller.commands.terminal.output import complain, say
 from controller.commands.terminal.text import printable
@@ -226,7 +226,7 @@ class _Disable:
             elif self._files.path:
                 self._files.disable(user)
             elif not applies_disabled(user):
-                edit = folder_command("disable", name, instance=instance)
+                edit = editing_command("disable", user)
                 complain(printable(f"To put the lock-out into its file too, run {edit}."))
         except OutputError as error:
             what = f"`disabled: true` in the spec of LldapUser {user.key}"

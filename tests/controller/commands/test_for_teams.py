@@ -131,6 +131,8 @@ def test_create_as_tenant_names_missing_group_although_namespace_has_no_group_ye
     err = run_as_tenant(bed, "create user tom --email tom@example.org --group sales").err
     assert 'no group "sales" was found in namespace team-a' in err
     assert "to do" not in err
+    unread = run_as_tenant(bed, "create user tom --email tom@example.org --group sales -n team-b")
+    assert "no group" not in unread.err
 
 
 def test_tenant_can_run_the_commands_that_disable_and_password_advise(bed, tmp_path, monkeypatch):

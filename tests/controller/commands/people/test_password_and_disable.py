@@ -198,7 +198,7 @@ def test_disable_and_reset_password_proceed_only_after_confirmation_on_terminal(
 def test_disable_survives_reapply_and_uses_field_manager_that_flux_preserves(admin):
     code, _, err = admin.run("disable bob --yes")
     assert (code, admin.logs_in("bob")) == (0, False)
-    assert "`kubectl lldap disable bob --output accounts`" in err
+    assert "`kubectl lldap disable bob -n people --output accounts`" in err
     admin.apply()
     assert admin.bed.ready("LldapUser", "bob", "people") == ("True", "Disabled")
     fields = admin.bed.get("LldapUser", "bob", "people")["metadata"]["managedFields"]
