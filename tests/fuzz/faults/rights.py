@@ -232,6 +232,11 @@ class Rights:
     def _logout(self, variables, obj):
         if _asks_for_reset(obj):
             return
+        # A lock-out that has begun is finished even if the LldapUser is enabled again. Otherwise a
+        # session from before the lock-out, which may be a stolen one, would stay open.
+        row = self._stores.user(variables["userId"])
+        if row and row.attributes.get(PASSWORD_ATTRIBUTE, [""])[0].startswith("revoking "):
+            return
 
         def against(access):
             goes = access.user is not None and deleting(access.user)
