@@ -13,13 +13,13 @@ from pathlib import Path
 from benchmarks.bare import Connection
 from sandbox.cli import PASSWORD_FILE
 from sandbox.controlplane import free_ports
+from tests.support.lldapfolder import CONFIG_FILE, write_start_files
 
 ROOT = Path(__file__).parents[1]
 LLDAP_URL = "BENCH_LLDAP_URL"
 LLDAP_PASSWORD = "BENCH_LLDAP_PASSWORD"
 LLDAP_SERVERS = "LLDAP_SERVERS"
 VERSION = "0.6.3"
-# The script `run` in the folder LLDAP_SERVERS sets this admin password.
 TEST_PASSWORD = "admin-password-1"
 START_SECONDS = 60.0
 
@@ -74,12 +74,26 @@ def _start_real(servers: Path, log: Path = Path(os.devnull), **settings: str) ->
         log.open("wb") as output,
         ExitStack() as running,
     ):
-        command = [str(servers / "run"), VERSION, folder, *map(str, ports)]
+        command = [servers.absolute() / f"lldap-{VERSION}", "run", "--config-file", CONFIG_FILE]
+        write_start_files(Path(folder))
         # Do not pass on our environment, because lldap reads every LLDAP_ variable.
-        environment = {"PATH": os.environ["PATH"], **settings}
+        environment = {
+            "LLDAP_HTTP_HOST": "127.0.0.1",
+            "LLDAP_HTTP_PORT": str(ports[0]),
+            "LLDAP_LDAP_HOST": "127.0.0.1",
+            "LLDAP_LDAP_PORT": str(ports[1]),
+            "LLDAP_LDAP_BASE_DN": "dc=example,dc=com",
+            "LLDAP_LDAP_USER_PASS": TEST_PASSWORD,
+            "LLDAP_JWT_SECRET": "the secret for the tokens of a benchmark",
+            "LLDAP_KEY_SEED": "the key seed of a benchmark",
+            "LLDAP_KEY_FILE": "",
+            "LLDAP_ASSETS_PATH": folder,
+            "LLDAP_DATABASE_URL": f"sqlite://{folder}/users.db?mode=rwc",
+            **settings,
+        }
 
         def start() -> int:
-            process = subprocess.Popen(command, stdout=output, env=environment)
+            process = subprocess.Popen(command, stdout=output, cwd=folder, env=environment)
             running.enter_context(process)
             running.callback(process.kill)
             _wait_until_healthy(url)

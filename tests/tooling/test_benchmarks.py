@@ -22,9 +22,10 @@ from benchmarks import (
     watch,
 )
 from benchmarks.bed import bed
-from benchmarks.lldap_server import LLDAP_URL, ROOT
+from benchmarks.lldap_server import LLDAP_SERVERS, LLDAP_URL, ROOT, VERSION, start_lldap
 from benchmarks.plan import Contest
 from benchmarks.results import Kept, Run
+from tests.e2e.reallldap.servers import FOLDER, VERSIONS, answers
 from tests.support.system import needs_linux
 
 
@@ -190,3 +191,16 @@ def test_watch_sees_an_object_after_a_silence_longer_than_its_connections_timeou
             servers.create(namespace, objects.secrets(["late"]))
             seen.wait(30, count=1)
             assert list(seen.done) == ["secret-late"]
+
+
+@pytest.mark.slow
+@needs_linux
+@pytest.mark.skipif(VERSION not in VERSIONS, reason=f"needs lldap {VERSION} (LLDAP_SERVERS)")
+def test_benchmarks_need_only_the_program_that_make_lldap_server_downloads(tmp_path, monkeypatch):
+    (tmp_path / f"lldap-{VERSION}").symlink_to(FOLDER / f"lldap-{VERSION}")
+    monkeypatch.setenv(LLDAP_SERVERS, str(tmp_path))
+    monkeypatch.delenv(LLDAP_URL, raising=False)
+    with start_lldap(tmp_path) as server:
+        with server.stopped():
+            assert not answers(server.url)
+        assert answers(server.url)

@@ -20,6 +20,7 @@ from tests.e2e.reallldap.databases import DATABASES
 from tests.e2e.reallldap.ldap import BASE
 from tests.support.envtest import wait_until
 from tests.support.lldap_session import ADMIN_PASSWORD
+from tests.support.lldapfolder import CONFIG_FILE, write_start_files
 from tests.support.tuning import TUNING
 
 FOLDER = Path(os.environ.get("LLDAP_SERVERS") or "no servers").absolute()
@@ -104,7 +105,7 @@ class LldapProcess:
     def _start(self, **settings):
         environ = {f"LLDAP_{key}": str(value) for key, value in (self._settings | settings).items()}
         environ |= TUNING
-        command = [FOLDER / f"lldap-{self.version}", "run", "--config-file", "lldap_config.toml"]
+        command = [FOLDER / f"lldap-{self.version}", "run", "--config-file", CONFIG_FILE]
         server = subprocess.Popen(command, stdout=subprocess.DEVNULL, cwd=self._folder, env=environ)
         self._running.enter_context(server)
         # Kill the server, because a graceful shutdown would wait for open connections.
@@ -119,10 +120,7 @@ def _new_folder(stack):
     temporary = tempfile.TemporaryDirectory(dir=memory if has_room else None)
     folder = Path(stack.enter_context(temporary))
     folder.chmod(0o711)  # A database server may run as another user.
-    for name in ("static", "pkg"):
-        (folder / name).mkdir()
-    (folder / "lldap_config.toml").touch()
-    (folder / "index.html").write_text("<html></html>")
+    write_start_files(folder)
     return folder
 
 
