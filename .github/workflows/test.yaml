@@ -14,7 +14,8 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    # On two cores, the stage servers can take an hour with all cases and the build of the API server.
+    timeout-minutes: 120
     strategy:
       fail-fast: false
       matrix:
