@@ -1,7 +1,8 @@
-"""Tests that a delayed addUserToGroup excuses only that user's extra membership in that group."""
+"""Tests that a fault excuses only the differences that this fault can cause."""
 
 import pytest
 
+from controller.api.names import PASSWORD_REVOKED_ANNOTATION
 from tests.fuzz.faults.plan import Fault, Plan
 from tests.fuzz.faults.tolerated import not_tolerated
 
@@ -34,3 +35,20 @@ def end(**members):
 )
 def test_late_add_user_to_group_excuses_only_that_extra_membership(expected, found, left):
     assert len(not_tolerated(PLAN, expected, found, GROUPS)) == left
+
+
+@pytest.mark.parametrize(
+    ("at", "logs_in", "left"),
+    [
+        ("api PATCH team-a/secrets/pw#1", False, 0),
+        ("api PATCH team-a/secrets/pw#1", True, 1),
+        ("lldap updateUser alice#1", False, 1),
+    ],
+    ids=["the annotation", "the password works", "another call"],
+)
+def test_failed_call_for_a_secret_excuses_only_the_missing_annotation(at, logs_in, left):
+    plan = Plan("any", (Fault(at, "401"),))
+    revoked = {"annotations": {PASSWORD_REVOKED_ANNOTATION: "true"}, "logs in": False}
+    unmarked = {"annotations": {}, "logs in": logs_in}
+    key = "Secret team-a/pw"
+    assert len(not_tolerated(plan, {key: revoked}, {key: unmarked}, GROUPS)) == left

@@ -75,6 +75,10 @@ _ORPHANED_SECRET = (r"Secret .*: \{.*'logs in': False\} instead of None",)
 # If the operator is forbidden to delete a generated Secret, it revokes the Secret's password and
 # emits the event SecretLeft.
 _LEFT_SECRET = (r"Secret .*: \{.*/password-revoked': 'true'.*\} instead of None",)
+# A lock-out goes on if the generated Secret cannot be annotated, and is not repeated for the
+# annotation's sake. The password in that Secret no longer works, and the operator replaces it when
+# the account is enabled again. test_password_generate.py tests both facts.
+_UNMARKED_SECRET = (r"Secret \S+: annotations: \S+/password-revoked: None instead of 'true'",)
 
 LATE = frozenset({"late", "crash-late"})
 _CRASHES = frozenset({"crash-before", "crash-after"})
@@ -121,6 +125,8 @@ def _excused(fault):
         return _ORPHANED_SECRET
     if fault.do == "status-403" and re.fullmatch(r"DELETE \S+/secrets/\S+", call):
         return _LEFT_SECRET
+    if fault.do not in _CRASHES and re.fullmatch(r"(GET|PATCH) \S+/secrets/\S+", call):
+        return _UNMARKED_SECRET
     if server != "lldap" or fault.do in _CRASHES:
         return ()
     landed = _LANDED.get(re.split("[ #]", call)[0], ()) if fault.do in LATE else ()

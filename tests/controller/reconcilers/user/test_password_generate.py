@@ -6,6 +6,7 @@ import itertools
 import orjson
 import pytest
 
+from controller.api.names import PASSWORD_REVOKED_ANNOTATION
 from informers.transport import RawResponse
 from tests.support.accounts import (
     FIRST,
@@ -349,6 +350,39 @@ def test_user_deletion_finishes_when_secret_writes_are_forbidden(bed):
     bed.run(3)
     assert not bed.exists("LldapUser", "grafana")
     assert logs_in(bed, password)
+
+
+@pytest.mark.parametrize("policy", ["Generate", "GenerateOnce"])
+@pytest.mark.parametrize("method", ["GET", "PATCH"])
+@pytest.mark.parametrize("is_deleted", [False, True], ids=["kept", "deleted and applied again"])
+def test_revoked_password_does_not_return_if_its_secret_was_unavailable_at_the_lock_out(
+    bed, policy, method, is_deleted
+):
+    spec = {"passwordPolicy": policy, "deletionPolicy": "Retain"}
+    generated(bed, **spec)
+    bed.run(3)
+    password = entries(bed)["password"]
+
+    def refuse(call):
+        is_for_secret = call.method == method and "/secrets/" in call.path
+        return status_answer(503, "ServiceUnavailable") if is_for_secret else None
+
+    bed.api_transport.before = refuse
+    generated(bed, **spec, disabled=True)
+    if is_deleted:
+        bed.delete("LldapUser", "grafana")
+    bed.run(3)
+    assert not logs_in(bed, password)
+
+    bed.api_transport.before = lambda _call: None
+    bed.run(60)
+    assert bed.exists("LldapUser", "grafana") != is_deleted
+    # Without the annotation, only the account in lldap shows that the password was revoked.
+    assert PASSWORD_REVOKED_ANNOTATION not in secret(bed)["metadata"]["annotations"]
+    generated(bed, **spec, disabled=False)
+    bed.run(3)
+    assert logs_in(bed)
+    assert not logs_in(bed, password)
 
 
 def test_no_secret_is_generated_when_account_cannot_be_created_or_adopted(bed):
