@@ -1,4 +1,4 @@
-"""Tests that a fault excuses only the differences that this fault can cause."""
+"""Tests which differences a delayed addUserToGroup and a failed call for a Secret excuse."""
 
 import pytest
 

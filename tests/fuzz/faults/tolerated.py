@@ -75,9 +75,9 @@ _ORPHANED_SECRET = (r"Secret .*: \{.*'logs in': False\} instead of None",)
 # If the operator is forbidden to delete a generated Secret, it revokes the Secret's password and
 # emits the event SecretLeft.
 _LEFT_SECRET = (r"Secret .*: \{.*/password-revoked': 'true'.*\} instead of None",)
-# A lock-out goes on if the generated Secret cannot be annotated, and is not repeated for the
-# annotation's sake. The password in that Secret no longer works, and the operator replaces it when
-# the account is enabled again. test_password_generate.py tests both facts.
+# If the operator cannot annotate the generated Secret, it completes the lock-out and does not retry
+# the annotation. test_password_generate.py shows that the password in that Secret no longer works,
+# and that the operator generates a new password when the account is enabled again.
 _UNMARKED_SECRET = (r"Secret \S+: annotations: \S+/password-revoked: None instead of 'true'",)
 
 LATE = frozenset({"late", "crash-late"})

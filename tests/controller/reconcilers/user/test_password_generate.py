@@ -377,7 +377,7 @@ def test_revoked_password_does_not_return_if_its_secret_was_unavailable_at_the_l
     bed.api_transport.before = lambda _call: None
     bed.run(60)
     assert bed.exists("LldapUser", "grafana") != is_deleted
-    # Without the annotation, only the account in lldap shows that the password was revoked.
+    # The Secret lacks the annotation, so the operator cannot rely on it when enabling the account.
     assert PASSWORD_REVOKED_ANNOTATION not in secret(bed)["metadata"]["annotations"]
     generated(bed, **spec, disabled=False)
     bed.run(3)
