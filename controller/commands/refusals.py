@@ -102,8 +102,3 @@ def editing_command(command: str, user: Resource) -> str:
     name = lldap_name_of(user)
     options = ("-n", user.namespace, *FOLDER)
     return account_command(command, name, options=options, instance=instance_of(user.raw))
-
-
-def enable_command(user: Resource) -> str:
-    """Return the `kubectl lldap enable` command line that also edits the user's manifest file."""
-    return editing_command("enable", user)

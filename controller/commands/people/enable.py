@@ -28,7 +28,7 @@ from controller.commands.refusals import (
     Batch,
     RefusedError,
     command_for,
-    enable_command,
+    editing_command,
     reporting,
 )
 from controller.commands.servers import Servers
@@ -75,7 +75,7 @@ def _enable(servers: Servers, users: Users, files: Files, name: str) -> None:
         lines.append(
             "If its file says `disabled: true`, the next apply or sync disables it again. "
             f"To check the file{' and print the password' if may_be_undone else ''}, "
-            f"run {enable_command(user)}."
+            f"run {editing_command('enable', user)}."
         )
     for line in lines:
         complain(printable(line))
@@ -103,7 +103,7 @@ def _settle_file(files: Files, user: Resource) -> None:
     if tool and (is_unsynced or is_applied):
         step = "Push the edit first, and repeat this command after the sync"
         if not files.path:
-            step = f"Run {enable_command(user)}, and push the edit first"
+            step = f"Run {editing_command('enable', user)}, and push the edit first"
         elif not is_applied:
             step += f". {_advise_after_unseen_sync(user)}"
         raise RefusedError(f"{refusal} yet, because {tool} may still apply `disabled`. {step}")
@@ -142,7 +142,9 @@ def _unlock(users: Users, user: Resource) -> Resource:
 
 def _is_enabled(user: Resource) -> bool:
     if user.spec.get("disabled"):
-        raise RefusedError(f"spec.disabled of {user.key} was set again. Run {enable_command(user)}")
+        raise RefusedError(
+            f"spec.disabled of {user.key} was set again. Run {editing_command('enable', user)}"
+        )
     if is_passing(user) or reason_of(user) == Reason.DELETED_IN_LLDAP:
         return False
     if reason_of(user) != Reason.VERIFIED:

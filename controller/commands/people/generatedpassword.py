@@ -18,7 +18,7 @@ from controller.commands.people.users import (
 from controller.commands.refusals import (
     RefusedError,
     command_for,
-    enable_command,
+    editing_command,
 )
 from controller.commands.servers import Servers
 from controller.harness import Resource
@@ -53,7 +53,7 @@ def require_enabled(user: Resource, now: datetime.datetime) -> None:
     """Raise RefusedError if the account is disabled or expired."""
     require_unexpired(user, now)
     if user.spec.get("disabled") or reason_of(user) == Reason.DISABLED:
-        enable = enable_command(user)
+        enable = editing_command("enable", user)
         raise RefusedError(
             f"{lldap_name_of(user)} is disabled. If that person is back, run {enable}"
         )
