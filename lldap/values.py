@@ -157,10 +157,13 @@ def _parse_date_time(text: str) -> Instant:
 
 
 def _parse_photo(text: str) -> bytes:
+    joined = "".join(text.split())
     try:
-        photo = base64.b64decode(text, validate=True)
+        photo = base64.b64decode(joined, validate=True)
     except (binascii.Error, ValueError):
         raise ValueError("is not base64") from None
+    if joined != text:
+        raise ValueError("must be one line of base64: remove all line breaks and spaces")
     if base64.b64encode(photo).decode() != text:
         raise ValueError("is not canonical base64: encode the file again")
     if photo and not photo.startswith(_JPEG_BEGINS):

@@ -177,6 +177,22 @@ def test_parse_rejects_photo_that_is_not_strict_base64_of_jpeg(text):
         parse(PHOTO, [text])
 
 
+@pytest.mark.parametrize(
+    ("text", "message"),
+    [
+        (f"{JPEG[:8]}\n{JPEG[8:]}\n", "must be one line"),
+        (f"{JPEG[:8]}\r\n{JPEG[8:]}", "must be one line"),
+        (f"{JPEG}\n", "must be one line"),
+        # YAML turns the line breaks of a folded or plain scalar into spaces.
+        (f"{JPEG[:8]} {JPEG[8:]}", "must be one line"),
+        ("my picture.jpg\n", "is not base64"),
+    ],
+)
+def test_error_asks_for_one_line_only_if_joining_the_lines_gives_base64(text, message):
+    with pytest.raises(InvalidValue, match=f"attribute photo: .*{message}"):
+        parse(PHOTO, [text])
+
+
 def test_equal_is_false_for_invalid_live_value_and_raises_for_invalid_desired_value():
     assert not equal(INTEGER, ["5"], ["five"])
     assert not equal(DATE, ["2024-05-01T12:00:00Z"], ["1", "2"])
