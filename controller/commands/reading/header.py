@@ -30,8 +30,18 @@ def find_header(text: str) -> tuple[str, Row]:
     headers = [e for e in candidates if _count_required(e[1]) > ("@" in "".join(e[1].cells))]
     if headers:
         return max(headers, key=lambda each: _count_required(each[1]))
-    separator = max(starts, key=lambda each: sum("@" in row.cell(1) for row in starts[each]))
-    return separator, _WITHOUT_HEADER
+    return max(starts, key=lambda each: _count_addresses(starts[each])), _WITHOUT_HEADER
+
+
+def _count_addresses(rows: list[Row]) -> tuple[int, int]:
+    """Count the rows with an address in column 2, and the rows with one in a later column.
+
+    Only column 2 is read without a header. The second number finds the separator of a list in
+    another order, so that the message for that list asks for a header.
+    """
+    in_second = sum("@" in row.cell(1) for row in rows)
+    in_later = sum("@" in "".join(row.cells[2:]) for row in rows)
+    return in_second, in_later
 
 
 def _count_required(row: Row) -> int:

@@ -95,6 +95,18 @@ def test_file_without_header_has_username_and_address_and_ignores_the_rest(read,
     ]
 
 
+@pytest.mark.parametrize("separator", ";\t")
+@pytest.mark.parametrize("count", [1, 2])
+def test_list_without_header_and_with_later_address_is_refused_as_with_commas(
+    read, separator, count
+):
+    rows = ["ann,Ann Lee,ann@example.org\n", "cleo,Cleo Park,cleo@example.org\n"]
+    text = "".join(rows[:count])
+    mistakes = read(text.replace(",", separator)).mistakes
+    assert mistakes == read(text).mistakes
+    assert ["add a header" in message for _, message in mistakes] == [True]
+
+
 def test_passwords_appear_neither_in_people_nor_in_messages(read):
     listed = read("User,Password,Mail,\ndave,hunter2,d@example.org,x\nerin,hunter2\n")
     assert listed.notes == [f'these columns are ignored: "Password", column 4. {IF_LEAVERS}']
