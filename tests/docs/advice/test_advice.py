@@ -60,6 +60,8 @@ def follow(admin, row):
     code, said = admin.type(command.replace("NAME", row.name))
     story = f"{message}\n$ {command}\n{said}"
     assert code == row.code, story
+    # A quick command can exit before the operator has run at all. A person's next step is slower.
+    wait(admin.bed, 20)
     take(admin, row.then)
     wait(admin.bed, 80)
 
