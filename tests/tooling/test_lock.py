@@ -1,5 +1,6 @@
 """Tests `make lock` with the real uv, on a small project whose packages come from a folder."""
 
+import json
 import os
 import re
 import shutil
@@ -29,6 +30,18 @@ install_requires =
 sandbox =
     {sandbox}
 """
+# `make lock` resolves for Python 3.11. Unless the settings name an interpreter, uv looks for that
+# version on PATH to read setup.cfg with it, and downloads one if PATH has none.
+UV_SETTINGS = f"""
+no-index = true
+find-links = ["wheels"]
+no-build-isolation = true
+no-cache = true
+python-downloads = "never"
+
+[pip]
+python = {json.dumps(sys.executable, ensure_ascii=False)}
+"""
 
 
 @pytest.fixture
@@ -55,9 +68,7 @@ def make_lock(project, uv=BIN / "uv", **limits):
     (project / "setup.cfg").write_text(SETUP.format(**lines))
     for name in ("dev", "bench"):
         (project / f"requirements/{name}.in").write_text(lines[name])
-    (project / "uv.toml").write_text(
-        'no-index = true\nfind-links = ["wheels"]\nno-build-isolation = true\nno-cache = true\n'
-    )
+    (project / "uv.toml").write_text(UV_SETTINGS)
     environment = {"PATH": os.environ["PATH"], "HOME": str(project), "VIRTUAL_ENV": sys.prefix}
     command = ["make", "lock", f"UV={uv}"]
     return subprocess.run(
@@ -82,6 +93,16 @@ def test_make_lock_pins_the_newest_version_of_each_package_once(project):
         "dev": ["for-dev==1"],
         "bench": ["for-bench==1"],
     }
+
+
+def test_uv_runs_no_python_from_path(project, monkeypatch):
+    other = project / "other/python3.11"
+    other.parent.mkdir()
+    other.write_text(f'#!/bin/sh\ntouch "{project}/was-run"\nexit 1\n')
+    other.chmod(0o755)
+    monkeypatch.setenv("PATH", str(other.parent), prepend=os.pathsep)
+    ran = make_lock(project)
+    assert (ran.returncode, (project / "was-run").exists()) == (0, False), ran.stderr
 
 
 @pytest.mark.parametrize("limited", SETS)
