@@ -76,6 +76,12 @@ def purge_command(kind: Kind, name: str, instance: str) -> str:
     return command_line("purge", *entry_option(kind, name), instance=instance)
 
 
+def object_command(verb: str, kind: str, key: str) -> str:
+    """Return `kubectl edit` or `kubectl delete` for the object `key` (namespace/name)."""
+    namespace, _, name = key.partition("/")
+    return f"`{shlex.join(('kubectl', '-n', namespace, verb, kind.lower(), name))}`"
+
+
 def retain_command(kind: str, namespace: str, name: str) -> str:
     """Return the command that sets an object's spec.deletionPolicy to Retain."""
     patch = "--type=merge", "-p", '{"spec":{"deletionPolicy":"Retain"}}'

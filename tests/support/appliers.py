@@ -2,7 +2,9 @@
 
 import json
 import os
+import shlex
 import subprocess
+import sys
 
 from controller.commands.appliers.managers import FLUX
 from informers import PatchType
@@ -29,6 +31,15 @@ def run(plane, program, *arguments, stdin=""):
 
 def kubectl_apply(plane, body, *flags):
     run(plane, KUBECTL, "apply", "--filename=-", *flags, stdin=json.dumps(body))
+
+
+def choose_editor(old, new):
+    """Return a shell command after which `kubectl edit` replaces the text `old` with `new`."""
+    script = (
+        "import pathlib, sys; file = pathlib.Path(sys.argv[1]); "
+        f"file.write_text(file.read_text().replace({old!r}, {new!r}))"
+    )
+    return f"export KUBE_EDITOR={shlex.quote(shlex.join((sys.executable, '-c', script)))}"
 
 
 def _path(bed, body):

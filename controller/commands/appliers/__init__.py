@@ -8,5 +8,6 @@ For example, `kubectl lldap disable carol` sets `spec.disabled` in the cluster, 
 `managers.py` finds that Flux applies carol's LldapUser. `applied.py` finds that Flux does not own
 `spec.disabled`, so `doctor` can report that the files lack the lock-out.
 
-Read `managers.py` first. `selector.py` parses the label selector of `plan --selector`.
+Read `managers.py` first. `merging.py` predicts the result of each tool's next apply, and
+`selector.py` parses the label selector of `plan --selector`.
 """

@@ -1,6 +1,7 @@
-"""Finds out whether an LldapUser was disabled by an applied manifest, or only by a command."""
+"""Finds the lock-outs and list entries that an object has, but that no applied manifest has."""
 
 import datetime
+from collections.abc import Iterator
 from typing import Final
 
 from controller.api.commands import folder_command
@@ -8,11 +9,15 @@ from controller.api.reasons import Reason
 from controller.commands.appliers.managers import (
     Applier,
     Method,
+    entries_owned_by,
+    entry_key,
+    field_managers,
     fields_of,
     find_appliers,
     last_applied,
 )
-from controller.commands.reading.files import mapping_in
+from controller.commands.appliers.merging import is_skipped_by_flux, kept_entries, merge_results
+from controller.commands.reading.files import list_in, mapping_in
 from controller.harness import Object, Resource
 from controller.login.disabled import disabled_reason
 
@@ -68,3 +73,34 @@ def how_to_settle(*usernames: str, instance: str, has_folder: bool = True) -> st
         "To keep the lock-out, add disabled: true to the manifest, and apply it."
         f"{for_tools if has_folder else ''} To end the lock-out, run {end}"
     )
+
+
+def find_unapplied_entries(live: Object) -> dict[str, list[str]]:
+    """Return the list entries that no applied manifest has, and that the next apply will keep.
+
+    The keys are the names of the lists in the spec. The result is empty if no tool applies the
+    object, because no manifest then contradicts its lists. It is also empty for Helm 3, whose last
+    manifest the object does not reveal.
+    """
+    appliers = find_appliers(live)
+    if not appliers or is_skipped_by_flux(live, live):
+        return {}
+    manifest = {"metadata": {}, "spec": dict(_applied_lists(live))}
+    results = [result for each in appliers for result in merge_results(each, manifest, live)]
+    return kept_entries(manifest, results)
+
+
+def _applied_lists(live: Object) -> Iterator[tuple[str, list[object]]]:
+    """Yield each list of the spec with the entries that any tool's last applied manifest has.
+
+    Client-side apply does not become the owner of an entry that is already there, so its manifest
+    is read from the annotation in which it is stored.
+    """
+    server_side = [each for each in field_managers(live) if each["operation"] == "Apply"]
+    client_side = mapping_in(last_applied(live), "spec")
+    for name in live["spec"]:
+        if entries := list_in(live["spec"], name):
+            keys = entries_owned_by(server_side, name)
+            keys.update(map(entry_key, list_in(client_side, name)))
+            if applied := [each for each in entries if entry_key(each) in keys]:
+                yield name, applied

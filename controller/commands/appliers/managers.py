@@ -2,7 +2,7 @@
 
 import enum
 import json
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass
 from typing import Final
@@ -32,6 +32,9 @@ _FLUX_MANAGER: Final = "kustomize-controller"
 _ARGO_CD_MANAGER: Final = "argocd-controller"
 _HELM_MANAGERS: Final = ("helm", "helm-controller")
 _CLIENT_SIDE_MANAGER: Final = "kubectl-client-side-apply"
+# When kubectl changes from client-side to server-side apply, it keeps the annotation LAST_APPLIED
+# under this field manager for good. The entry therefore does not stand for a client-side apply.
+_FORMER_CLIENT_SIDE_MANAGER: Final = "kubectl-last-applied"
 _TAKEN_OVER_BY_FLUX: Final = ("kubectl", "before-first-apply")
 
 
@@ -104,7 +107,8 @@ def find_appliers(live: Object) -> list[Applier]:
     A plain `kubectl create`, `kubectl patch` and the operator's own field manager do not count. If
     Flux has applied the object, kubectl does not count either.
     """
-    entries = [each for each in field_managers(live) if each["manager"] != FIELD_MANAGER]
+    ignored = FIELD_MANAGER, _FORMER_CLIENT_SIDE_MANAGER
+    entries = [each for each in field_managers(live) if each["manager"] not in ignored]
     if any(each["manager"] == _FLUX_MANAGER for each in entries):
         entries = [each for each in entries if not is_taken_over_by_flux(each)]
     found = [Applier(method, each) for each in entries if (method := _method_of(each))]
@@ -163,6 +167,19 @@ def owned_entries(owned: Object) -> set[str]:
     `owned` is the part of `fieldsV1` for one list. It names each item as `k:<JSON>` or `v:<JSON>`.
     """
     return {entry_key(json.loads(key[2:])) for key in owned if key != "."}
+
+
+def entries_owned_by(managers: Iterable[Object], name: str) -> set[str]:
+    """Return the keys of the items of the list `spec.<name>` that these field managers own.
+
+    A field manager that has only changed an attribute's value does not own the item, and does not
+    keep a server-side apply from removing the item.
+    """
+    found = set()
+    for each in managers:
+        owned = mapping_in(mapping_in(fields_of(each), "f:spec"), f"f:{name}")
+        found |= owned_entries({key: {} for key in owned if not owned[key] or "." in owned[key]})
+    return found
 
 
 def application_of(live: Object) -> str:

@@ -21,6 +21,7 @@ from controller.commands.doctor import (
     clusterid,
     conditions,
     inclusions,
+    lists,
     lockouts,
     logins,
     owners,
@@ -100,6 +101,7 @@ class ObjectChecks:
         lockouts.check_unserved_lock_outs(
             [each for _, each in objects], configured, now, self._findings
         )
+        lists.check_unapplied_entries(served, self._findings)
         lockouts.note_expiries(served, now, self._findings)
         conditions.check_conditions(served, settings, self._findings)
         self._deletions_waiting_for_lldap(served, settings)

@@ -14,25 +14,20 @@ from controller.api import GROUP, INSTANCE_LABEL, Kind
 from controller.api.names import RECONCILE_AT_ANNOTATION, RESET_PASSWORD_ANNOTATION
 from controller.api.specs import read_object
 from controller.commands.appliers.managers import (
-    FLUX,
     Applier,
     Method,
     entry_key,
     field_managers,
     fields_of,
-    is_left_alone_by_flux,
     is_taken_over_by_flux,
-    last_applied,
     likeliest_appliers,
-    owned_entries,
-    setting_of,
 )
+from controller.commands.appliers.merging import METADATA, kept_entries, merge_results
 from controller.commands.plan.clustercopy import merge_patch
 from controller.commands.reading.files import mapping_in
 from controller.harness import Object, Resource
 from controller.kubernetes.resource import instance_of
 
-_METADATA: Final = ("labels", "annotations")
 # These annotations trigger an action when they get a new value. Removing them triggers nothing, so
 # the plan does not need to predict whether a tool would remove them.
 _TRIGGERS: Final = (RECONCILE_AT_ANNOTATION, RESET_PASSWORD_ANNOTATION)
@@ -50,6 +45,8 @@ class Applied:
     """The fields that were set with kubectl, and that Flux would overwrite or remove."""
     conflicts: list[str] = field(default_factory=list)
     """The fields for which server-side apply fails without --force-conflicts."""
+    kept: dict[str, list[str]] = field(default_factory=dict)
+    """The entries that the manifest lacks and that certainly stay, by the name of their list."""
 
 
 def apply_manifest(kind: Kind, manifest: Object, live: Object | None) -> Applied:
@@ -65,11 +62,12 @@ def apply_manifest(kind: Kind, manifest: Object, live: Object | None) -> Applied
     outcomes = [
         _essence(kind, outcome, strict=True)
         for applier in appliers
-        for outcome in _outcomes(applier, manifest, live)
+        for outcome in merge_results(applier, manifest, live)
     ]
     uncertain: list[str] = []
     agreed = _agreed(now, outcomes, "", uncertain)
-    applied = Applied(_combined(live, manifest, agreed, now), uncertain)
+    combined = _combined(live, manifest, agreed, now)
+    applied = Applied(combined, uncertain, kept=kept_entries(manifest, outcomes))
     if len(appliers) == 1 and len(field_managers(live)) > 1:
         _add_remarks(applied, appliers[0], manifest, live)
     return applied
@@ -88,97 +86,6 @@ def refused_changes(kind: Kind, old: Object, new: Object) -> Iterator[tuple[str,
         yield f"metadata.labels.{INSTANCE_LABEL}", why
 
 
-def _outcomes(applier: Applier, manifest: Object, live: Object) -> Iterator[Object]:
-    """Yield the result of applying `manifest` to `live` with one tool, or two for Helm 3."""
-    others = [each for each in field_managers(live) if each is not applier.entry]
-    match applier.method:
-        case Method.CLIENT_SIDE:
-            yield _three_way(last_applied(live), manifest, live)
-        case Method.SERVER_SIDE:
-            yield _server_side(manifest, live, others)
-        case Method.FLUX if _is_skipped_by_flux(manifest, live):
-            yield live
-        case Method.FLUX:
-            if "merge" not in {setting_of(each, f"{FLUX}/ssa") for each in (manifest, live)}:
-                others = [each for each in others if not is_taken_over_by_flux(each)]
-            yield _server_side(manifest, live, others)
-        case Method.HELM_3:
-            # Helm 3 sends only the difference between its previous manifest and the new manifest.
-            # The object does not record the previous manifest, so yield two possible results. In
-            # the first, the object equals the new manifest. In the second, the fields of other
-            # field managers keep their values.
-            yield manifest
-            own = fields_of(applier.entry or {})
-            for each in others:
-                manifest = _with_untouched(manifest, live, fields_of(each), own)
-            yield manifest
-
-
-def _is_skipped_by_flux(manifest: Object, live: Object) -> bool:
-    is_once = setting_of(manifest, f"{FLUX}/ssa") == "ifnotpresent"
-    return is_once or is_left_alone_by_flux(manifest) or is_left_alone_by_flux(live)
-
-
-def _server_side(manifest: Object, live: Object, others: Sequence[Object]) -> Object:
-    for each in others:
-        manifest = _with_owned(manifest, live, fields_of(each))
-    return manifest
-
-
-def _with_owned(wanted: Any, live: Any, owned: Object) -> Any:  # noqa: ANN401 - any part of an object
-    """Return `wanted` plus the fields of `live` that it omits and another field manager owns.
-
-    Server-side apply keeps such fields. `owned` is the other manager's field set in managedFields.
-    """
-    if isinstance(live, dict) and owned:
-        merged = dict(wanted or {})
-        for name in live:
-            if f"f:{name}" in owned and merged.get(name, True) is not None:
-                merged[name] = _with_owned(merged.get(name), live[name], owned[f"f:{name}"])
-        return merged
-    if isinstance(live, list) and owned:
-        theirs = owned_entries(owned).difference(map(entry_key, wanted or ()))
-        return [*(wanted or ()), *(entry for entry in live if entry_key(entry) in theirs)]
-    return live if wanted is None else wanted
-
-
-def _with_untouched(wanted: Any, live: Any, theirs: Object, own: Object) -> Any:  # noqa: ANN401 - any part of an object
-    """Return `wanted` with the value from `live` in each field that another field manager owns.
-
-    This is the result if Helm 3 does not send those fields. A list that Helm must send keeps the
-    value from `wanted`. `theirs` is the other manager's field set in managedFields, and `own` is
-    Helm's field set.
-    """
-    if isinstance(live, dict):
-        merged = dict(wanted or {})
-        for name in (name for name in live if f"f:{name}" in theirs):
-            parts = theirs[f"f:{name}"], mapping_in(own, f"f:{name}")
-            merged[name] = _with_untouched(merged.get(name), live[name], *parts)
-        return merged
-    # If the new manifest omits a list item that Helm owns, the list must have changed since the
-    # previous release. Helm then sends the whole list, which replaces the live list.
-    is_sent = isinstance(live, list) and owned_entries(own).difference(map(entry_key, wanted or ()))
-    return wanted if is_sent else live
-
-
-def _three_way(before: Object, wanted: Object, live: Object) -> Object:
-    """Return the result of the three-way merge that client-side `kubectl apply` does.
-
-    A field that is in the last applied manifest (`before`) but not in the new manifest (`wanted`)
-    is removed from `live`, regardless of its field manager. The fields of `wanted` are then set.
-    """
-    merged = {name: value for name, value in live.items() if name in wanted or name not in before}
-    # If the new manifest omits all labels or all annotations, remove only the keys that the last
-    # manifest had. For example, kubectl's last-applied-configuration annotation stays.
-    for name in before.keys() & _METADATA - wanted.keys():
-        merged[name] = _three_way(mapping_in(before, name), {}, mapping_in(live, name))
-    for name, value in wanted.items():
-        is_mapping = isinstance(value, dict)
-        parts = mapping_in(before, name), value, mapping_in(live, name)
-        merged[name] = _three_way(*parts) if is_mapping else value
-    return merged
-
-
 def _essence(kind: Kind, obj: Object, *, strict: bool) -> Object:
     """Reduce an object to its spec and the labels and annotations that configure the operator.
 
@@ -186,7 +93,7 @@ def _essence(kind: Kind, obj: Object, *, strict: bool) -> Object:
     """
     metadata = {
         name: {k: v for k, v in mapping_in(obj["metadata"], name).items() if _is_setting(k)}
-        for name in _METADATA
+        for name in METADATA
     }
     spec = mapping_in(obj, "spec")
     spec = read_object(kind.spec, spec, "spec") if strict else merge_patch({}, spec)
@@ -228,7 +135,7 @@ def _agreed(live: Any, outcomes: Sequence[Any], path: str, uncertain: list[str])
 
 def _combined(live: Object, manifest: Object, agreed: Object, now: Object) -> Object:
     metadata = dict(live["metadata"])
-    for name in _METADATA:
+    for name in METADATA:
         both = (metadata.pop(name, None) or {}) | mapping_in(manifest["metadata"], name)
         others = {key: value for key, value in both.items() if not _is_setting(key)}
         if merged := others | agreed["metadata"][name]:
@@ -259,7 +166,7 @@ def _changed_fields(entry: Object, live: Object, new: Object) -> Iterator[tuple[
 
     Adding items to a list does not count as a change.
     """
-    for way in (("spec",), *(("metadata", name) for name in _METADATA)):
+    for way in (("spec",), *(("metadata", name) for name in METADATA)):
         owned = _part(fields_of(entry), [f"f:{step}" for step in way])
         for name, value in _part(live, way).items():
             if f"f:{name}" in owned and not _keeps(_part(new, way).get(name), value):

@@ -11,13 +11,22 @@ from dataclasses import asdict
 from typing import Final
 
 from controller.commands.plan.renames import FormerGroupName
-from controller.commands.plan.result import Blocked, GroupChange, Plan, PlannedAction, PlannedChange
+from controller.commands.plan.result import (
+    Blocked,
+    GroupChange,
+    Plan,
+    PlannedAction,
+    PlannedChange,
+    RemainingAccess,
+)
 from controller.commands.terminal.text import counted, padded, printable, quoted, width
 
 # The Markdown output is meant for a pull request comment, which GitHub limits to 65,536 characters.
 MAX_COMMENT_CHARACTERS: Final = 60_000
 # If the Markdown output exceeds MAX_COMMENT_CHARACTERS, each line is first cut to this length.
 MAX_LINE_CHARACTERS: Final = 1_000
+# The text and Markdown outputs show this many warnings about access that stays.
+MAX_REMAINING_ACCESS: Final = 10
 
 _GRAVE: Final = ("- ", "! ", "may be deleted: ")
 # If the Markdown output is too long, lines are kept by their prefix, in this order of priority.
@@ -114,8 +123,16 @@ def _lines(plan: Plan) -> Iterator[str]:
         yield f"{sign} {padded(name, columns)}  {'; '.join(_phrases(entry))}"
     yield from (f"may be deleted: {each.object}: {each.why}" for each in plan.may_be_deleted)
     yield from _blocked_lines(plan.blocked)
-    yield from (f"warning: {text}" for text in plan.warnings)
+    yield from (f"warning: {text}" for text in _shown_warnings(plan.warnings))
     yield from (f"unknown: {text}" for text in plan.unknown)
+
+
+def _shown_warnings(warnings: list[str]) -> Iterator[str]:
+    remaining = [each for each in warnings if isinstance(each, RemainingAccess)]
+    yield from (each for each in warnings if not isinstance(each, RemainingAccess))
+    yield from remaining[:MAX_REMAINING_ACCESS]
+    if rest := remaining[MAX_REMAINING_ACCESS:]:
+        yield f"--output json shows {counted(len(rest), 'more warning')} about access that stays"
 
 
 def _blocked_lines(blocked: Iterable[Blocked]) -> Iterator[str]:

@@ -21,6 +21,7 @@ from lldap import Group, Target, User
 from lldap.names import READ_ONLY_ATTRIBUTES
 from lldap.snapshot import Snapshot
 
+ADOPT = "adopt"
 HELD = "held until you confirm"
 
 _E = TypeVar("_E", User, Group)
@@ -139,7 +140,7 @@ def _owner_steps(old: _E, new: _E) -> list[str]:
         return []
     if now is None:
         return ["stays in lldap, unmanaged"]
-    return ["adopt" if was is None or was.key == now.key else f"moves from {was.key} to {now.key}"]
+    return [ADOPT if was is None or was.key == now.key else f"moves from {was.key} to {now.key}"]
 
 
 def _attribute_steps(old: _E, new: _E, target: Target) -> Iterator[str]:

@@ -17,6 +17,7 @@ from controller.commands.plan.losses import add_deleted_secrets, mark_last_admin
 from controller.commands.plan.objectdiff import diff_objects, find_blocked
 from controller.commands.plan.privileges import is_privileged, prolonged_privileges
 from controller.commands.plan.pruning import Scope
+from controller.commands.plan.remaining import describe_remaining_access
 from controller.commands.plan.result import Plan, PlannedAction, PlannedChange, PossibleDeletion
 from controller.commands.plan.simulation import Simulation
 from controller.commands.plan.staging import Staging
@@ -112,6 +113,7 @@ def _simulate(
             "held accounts can still log in, and held groups keep their members, until you confirm "
             f"with {command_line('deletions', instance=sources.settings.instance)}"
         )
+    plan.warnings.extend(describe_remaining_access(staging, simulation, plan.changes))
     plan.warnings.extend(_reused_addresses(sources, staging, simulation))
     plan.warnings.extend(_advice(sources, staging, plan))
     if is_outdated:

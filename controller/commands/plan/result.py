@@ -84,6 +84,15 @@ class PossibleDeletion:
     why: str
 
 
+class RemainingAccess(str):
+    """A warning about a list entry or a membership that stays although the manifests lack it.
+
+    A plan can have hundreds of them, so the text and Markdown outputs show only the first few.
+    """
+
+    __slots__ = ()
+
+
 @dataclass(frozen=True, slots=True)
 class Plan:
     """The predicted result of applying the manifests.

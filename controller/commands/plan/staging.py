@@ -47,6 +47,10 @@ class Staging:
         self.cluster = self.secrets.cluster
         self.before: dict[ObjectId, Object] = {}
         self.declared: dict[ObjectId, Object] = {}
+        self.kept: dict[ObjectId, dict[str, list[str]]] = {}
+        """The list entries that an object keeps although its manifest lacks them, by list."""
+        self.with_unknown_groups: set[ObjectId] = set()
+        """The LldapUsers whose manifest has a variable in spec.groups."""
         self.pruned: set[ObjectId] = set()
         self.left_out: list[FileObject] = []
         """The manifests that the plan skips because a value, such as the namespace, is unknown."""
@@ -238,6 +242,7 @@ class Staging:
             self._notes.add(f"what objects of {where} do: this operator does not serve them")
             return
         self._note_doubts(file, applied)
+        self.kept[kind.kind, new.key] = applied.kept
         self.declared[kind.kind, new.key] = self.cluster.put(_slim(new.raw))
 
     def _leave_out(self, file: FileObject, why: str = "") -> None:
@@ -251,6 +256,8 @@ class Staging:
         new = Resource(applied.object)
         for path, variables in file.unknown.items():
             self._variables[path.partition("[")[0], variables].append(str(file))
+            if path.startswith("spec.groups"):
+                self.with_unknown_groups.add((new.kind, new.key))
             if path.startswith(("spec.passwordSecretRef", "spec.passwordPolicy")):
                 self.secrets.hide(new, "its Secret or policy has a variable")
         if applied.uncertain:

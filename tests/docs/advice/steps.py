@@ -151,6 +151,11 @@ def edit_file(old, new):
     return step
 
 
+def editor(old, new):
+    """Return a step that decides what the admin changes in the editor of `kubectl edit`."""
+    return lambda admin: admin.type(appliers.choose_editor(old, new))
+
+
 def remove_file(admin):
     admin.file("bob").unlink()
 

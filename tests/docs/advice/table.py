@@ -22,6 +22,7 @@ from tests.docs.advice.steps import (
     doctor,
     edit,
     edit_file,
+    editor,
     enable_during_an_apply,
     event,
     forbid_lists_of_the_cluster,
@@ -112,6 +113,8 @@ CHESS_IN_BIN = [
     cluster("delete", GROUP, "chess"),
     wait(PAST_THE_DELAY),
 ]
+ADDED_BY_HAND = [CHESS, edit(groups=["family", "chess"])]
+REMOVE_IN_EDITOR = editor("- chess", "")
 TENANT = cluster("user", "tom", "team-b")
 RETAINED_TENANT = [
     web_ui("make_user", "tom"),
@@ -276,6 +279,16 @@ REPAIRS = [
     Row("user/vanished deleted_in_lldap_error recreate",
         [web_ui("delete_user", "bob"), web_ui("delete_user", "dave")], status(),
         "was deleted in lldap", has_members("family", "bob", "carol"), BOB),
+
+    # Groups that stay
+    Row("plan/remaining _kept_entries edit", ADDED_BY_HAND, output("plan accounts"),
+        "will not remove", has_members("chess"), BOB, first=[REMOVE_IN_EDITOR]),
+    Row("doctor/lists check_unapplied_entries edit", ADDED_BY_HAND, doctor,
+        "will not remove", has_members("chess"), BOB, first=[REMOVE_IN_EDITOR]),
+    Row("plan/remaining _explain_grant delete",
+        [cluster("membership", "bob", "family"), edit_file("- family", "")],
+        output("plan accounts"), "bob stays in family", has_members("family", "carol", "dave"), BOB,
+        then=[apply]),
 
     # Adopting
     Row("create/taken describe_conflicts adopt", [],

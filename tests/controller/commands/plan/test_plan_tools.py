@@ -96,9 +96,10 @@ def test_plan_keeps_list_entry_of_other_field_manager_and_reports_field_conflict
     appliers.server_side(bed, group("crew", allowedNamespaces=["auth"]), "auth")
     appliers.patch(bed, shared, {"spec": {"deletionPolicy": "Retain"}})
     bed.run(3)
-    assert plan(bed, [shared]) == (0, "nothing to do")
+    warning, summary = lines(bed, [shared])
+    assert ("its file lacks them: auth." in warning, summary) == (True, "nothing to do")
     found = lines(bed, [group("crew", allowedNamespaces=["team-b"], deletionPolicy="Delete")])
-    assert found[1].endswith("has set spec.deletionPolicy. The plan assumes --force-conflicts")
+    assert found[2].endswith("has set spec.deletionPolicy. The plan assumes --force-conflicts")
 
 
 # --- pruning ---------------------------------------------------------------------------------
