@@ -1,5 +1,7 @@
 """Test steps in which an admin follows docs/start.md, then lets Argo CD or Flux apply the files."""
 
+import json
+import re
 import shutil
 import time
 
@@ -17,12 +19,14 @@ from tests.e2e.gitops.repository import wait
 from tests.e2e.gitops.team import EXAMPLE
 from tests.e2e.reallldap.bed import LldapAdmin
 from tests.e2e.reallldap.startpage import APPLY, HOME, VALUES, line_of_page
+from tests.support.appliers import choose_editor
 from tests.support.docsetups import ONE_ADMIN, make_family, own_password
 from tests.support.docshell import Shell
 from tests.support.lldap_session import ADMIN_PASSWORD, simple_login
 from tests.support.people import People
 
 SECRET = "svc-authelia-password"
+BOTH_GROUPS = ["family", "lldap_strict_readonly"]
 
 
 class GitOpsHandoverBed:
@@ -66,10 +70,10 @@ class GitOpsHandoverBed:
         self._expected = accounts_of(self._web_ui)
 
     def steps_with_argo_cd(self):
-        return self.hand_over_to_argo_cd, *self._chores()
+        return self.hand_over_to_argo_cd, self.patch_a_group_under_argo_cd, *self._chores()
 
     def steps_with_flux(self):
-        return self.hand_over_to_flux, *self._chores()
+        return self.hand_over_to_flux, self.patch_a_group_under_flux, *self._chores()
 
     def _chores(self):
         return (
@@ -119,6 +123,49 @@ class GitOpsHandoverBed:
         self._assert_nothing_lost()
         assert (self._logs_in("dave", first), self._groups("dave")) == (False, {"family"})
         return "the first password works, and a reset outlasts a sync"
+
+    def patch_a_group_under_flux(self):
+        self._add_group_with_kubectl()
+        self._edit("people/users/carol", groups=BOTH_GROUPS)
+        self._sync()
+        assert self._commands_that_warn() == ["doctor"], "Flux skips an unchanged object"
+        self._commit_and_remove_group()
+        # Flux skips the removal too, so managedFields still says that Flux has applied the name.
+        assert self._commands_that_warn() == ["plan accounts"]
+        self._remove_group_with_kubectl()
+        return "plan and doctor name the group; after its removal from Git, only plan does"
+
+    def patch_a_group_under_argo_cd(self):
+        self._add_group_with_kubectl(sync="OutOfSync")
+        self._commit_and_remove_group(sync="OutOfSync")
+        wait(self._commands_that_warn, ["plan accounts", "doctor"])
+        self._remove_group_with_kubectl()
+        return "plan and doctor name the group, also after its removal from Git"
+
+    def _add_group_with_kubectl(self, **expected):
+        patch = json.dumps({"spec": {"groups": BOTH_GROUPS}})
+        self.type(
+            "kubectl -n people patch lldapuser carol --field-manager=flux-client-side-apply "
+            f"--type=merge --patch='{patch}'"
+        )
+        self._sync(**expected)
+        wait(lambda: self._groups("carol"), set(BOTH_GROUPS))
+        assert self._commands_that_warn() == ["plan accounts", "doctor"]
+
+    def _commit_and_remove_group(self, **expected):
+        """Add the group to Git as `doctor` advises, and then take the group out of Git again."""
+        self._edit("people/users/carol", {"annotations": {"note": "any"}}, groups=BOTH_GROUPS)
+        self._sync()
+        assert self._commands_that_warn() == []
+        self._edit("people/users/carol", groups=["family"])
+        self._sync(**expected)
+        assert self._groups("carol") == set(BOTH_GROUPS)
+
+    def _remove_group_with_kubectl(self):
+        editor = choose_editor("- lldap_strict_readonly", "")
+        self.type(editor, "kubectl -n people edit lldapuser carol")
+        self._sync()
+        self._assert_nothing_lost()
 
     def disable_and_enable(self):
         self._in_folder("disable dave")
@@ -190,7 +237,7 @@ class GitOpsHandoverBed:
         return "all keep passwords and groups; after the revert, two leavers are out until enable"
 
     def rename_an_application(self):
-        self._edit("auth/users/svc-authelia", "sso", passwordSecretRef={"name": SECRET})
+        self._edit("auth/users/svc-authelia", {"name": "sso"}, passwordSecretRef={"name": SECRET})
         self._sync()
         self._assert_nothing_lost()
         assert self.type("kubectl -n auth get secrets -o name") == f"secret/{SECRET}"
@@ -229,10 +276,18 @@ class GitOpsHandoverBed:
         assert (self._reason(user), self._groups(user)) == ("Disabled", set())
         assert user not in self._passwords or not self._logs_in(user, self._passwords[user])
 
-    def _edit(self, file, name="", **spec):
+    def _commands_that_warn(self):
+        """Return the commands that report a list entry or a membership that stays."""
+        said = {
+            command: self.type(f"kubectl lldap {command} || test $? = 1")
+            for command in ("plan accounts", "doctor")
+        }
+        return [each for each in said if re.search("will not remove| stays in ", said[each])]
+
+    def _edit(self, file, metadata=None, **spec):
         path = self._accounts / f"{file}.yaml"
         manifest = yaml.safe_load(path.read_text())
-        manifest["metadata"] |= {"name": name} if name else {}
+        manifest["metadata"] |= metadata or {}
         manifest["spec"] |= spec
         path.write_text(yaml.safe_dump(manifest))
 
@@ -252,3 +307,4 @@ class GitOpsHandoverBed:
         wait(lambda: accounts_of(self._web_ui), self._expected, 10)
         for user, password in self._passwords.items():
             assert self._logs_in(user, password), user
+        assert self._commands_that_warn() == []
