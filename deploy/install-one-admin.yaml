@@ -2316,7 +2316,7 @@ spec:
     spec:
       containers:
       - name: operator
-        image: lldap-operator:0.12.2
+        image: lldap-operator:0.12.3
         imagePullPolicy: IfNotPresent
         args:
         - run

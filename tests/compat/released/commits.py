@@ -19,6 +19,7 @@ RELEASES = (
     ("0.11.0", "a3c76a26"),
     ("0.12.0", "9af7a900"),
     ("0.12.1", "566429fd"),
+    ("0.12.2", "2c0f2093"),
 )
 """Each release's version and commit, oldest first. Two commits were released as 0.1.0."""
 
