@@ -132,6 +132,7 @@ class Walk:
             self.place.apply("-k", "deploy/lldap")
             Installation(self.place, "lldap", "lldap").wait_rolled_out()
             self.operator.wait_rolled_out()
+            taken = self.people.wait_for_end_of_outage()
             self.operator.doctor()
             self.operator.kustomize()
             seen = self.people.exercise("upgraded")
@@ -139,7 +140,7 @@ class Walk:
         assert pod["containers"][0]["image"] == IMAGE
         assert "runAsUser" not in pod["securityContext"], "what was left out is still there"
         assert self.lldap.login("first0", "password of first0")
-        return f"{kept}; {seen}"
+        return f"Ready {taken:.0f} s after the rollouts; {kept}; {seen}"
 
     def image(self):
         """Check that the image has no pip, pytest or compiler, and run `doctor` in it."""

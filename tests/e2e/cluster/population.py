@@ -71,6 +71,18 @@ class Population:
         specs = [each["spec"] for each in ours if "groups" in each["spec"]]
         self.wait_for_groups({spec["username"]: sorted(spec["groups"]) for spec in specs})
 
+    def wait_for_end_of_outage(self):
+        """Wait until every object is Ready after a restart of lldap, and return the seconds.
+
+        The operator probes lldap every few seconds, so its objects report an outage slightly longer
+        than lldap's Pod does.
+        """
+
+        def all_ready():
+            return all(map(_is_ready, self._place.get("lldap", "-A")["items"]))
+
+        return wait(all_ready, "every object is Ready after lldap is back", 30)
+
     def wait_for_groups(self, wanted):
         def reached():
             content = self._lldap.content()
