@@ -43,6 +43,19 @@ _ELSEWHERE: Final = {
     "spec.password": "put the password into a Secret, and name that in passwordSecretRef",
     "spec.members": "name the group in spec.groups of each user",
 }
+# A name that resembles one of these fields can mean its opposite, as `excludeGroups` does. Renaming
+# such a field would give a valid manifest with the wrong effect, so the advice explains the field.
+_MEANINGS: Final = {
+    "disabled": "disabled: true locks a person out",
+    "groups": "the person joins the groups in that list",
+    "includeGroups": "the members of the groups in that list join this group",
+    "allowedNamespaces": "the namespaces in that list may add members",
+    "exactMembers": "exactMembers: true removes the members that no manifest names",
+    "isList": "isList: true allows several values",
+    "isVisible": "isVisible: true lets users see the attribute",
+    "isEditable": "isEditable: true lets users change their own value",
+}
+_ENABLED: Final = re.compile("enable|active", re.IGNORECASE)
 
 Problems = Iterator[tuple[str, str]]
 """The mistakes in a manifest, as pairs of a field's path and a message for the user."""
@@ -120,12 +133,16 @@ def _report_unknown_fields(found: FileObject, findings: ManifestFindings) -> set
     misspelt = set()
     for prefix, name, known in unknown:
         meant = None if prefix + name in _ELSEWHERE else nearest(name, known)
+        if "disabled" in known and _ENABLED.search(name):
+            meant = "disabled"
         path = prefix + name
         is_misplaced = not meant and any(name == each.name for each in kind.spec.fields)
         if not (meant or is_misplaced or path in _ELSEWHERE):
             meant = _with_same_ending(name, known)
         misspelt.add(f"{prefix}{meant}")
         advice = f"write {meant}" if meant else f"write one of {', '.join(known)}"
+        if meant in _MEANINGS and name.lower() not in meant.lower():
+            advice = f"the nearest is {meant}, but note that {_MEANINGS[meant]}"
         if is_misplaced:
             advice = "it belongs right below spec"
         findings.report(found, path, f"unknown field: {_ELSEWHERE.get(path, advice)}")

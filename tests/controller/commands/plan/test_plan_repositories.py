@@ -96,7 +96,7 @@ PLANTED = {
     "argocd": {
         'write "family"': ("people/base/alice.yaml", "[family]", "[famliy]"),
         "has this address too": (f"{PRODUCTION}/bob.yaml", "bob@", "alice@"),
-        "write includeGroups": ("people/base/groups.yaml", "includeGroups", "includes"),
+        "nearest is includeGroups": ("people/base/groups.yaml", "includeGroups", "includes"),
     },
     "helm": {
         'write "media"': ("people/values.yaml", "{groups: [media]}", "{groups: [meida]}"),
