@@ -5,7 +5,7 @@ import json
 import sys
 
 from controller.commands.create.groups import prepare_groups
-from controller.commands.create.manifests import manifest_of
+from controller.commands.create.manifests import describe_dn, manifest_of
 from controller.commands.create.rows import manifests_of_rows
 from controller.commands.create.target import PEOPLE, Target
 from controller.commands.reading.peoplelist import read_people
@@ -35,7 +35,7 @@ def _create_one(arguments: argparse.Namespace, servers: Servers, report: Report)
         raise mistaken("NAME", f"is missing. Give the name of the {arguments.kind}")
     # Validate the arguments first, so that a mistake is reported without waiting for a server.
     manifest_of(arguments, PEOPLE, servers.setting("lldap_instance"))
-    target = Target(arguments, servers, report)
+    target = _read_target(arguments, servers, report)
     manifest = manifest_of(arguments, target.namespace, target.live.instance, target.group_names)
     if conflict := target.describe_conflict(manifest):
         raise RefusedError(conflict)
@@ -56,7 +56,7 @@ def _create_from_list(arguments: argparse.Namespace, servers: Servers, report: R
         report.note(note)
     code = ERROR
     if listed.people or listed.inactive:
-        target = Target(arguments, servers, report)
+        target = _read_target(arguments, servers, report)
         manifests, code = manifests_of_rows(listed, arguments.group or [], target, report)
     if code:
         listed.print_mistakes()
@@ -65,6 +65,14 @@ def _create_from_list(arguments: argparse.Namespace, servers: Servers, report: R
     skipped = len(listed.people) + len(listed.inactive) - len(manifests)
     report.say(f"{counted(len(manifests), 'new user')}, {skipped} skipped")
     return _write(manifests, arguments, target, report)
+
+
+def _read_target(arguments: argparse.Namespace, servers: Servers, report: Report) -> Target:
+    """Read the target, and refuse a DN in `--group`, which depends on the groups that exist."""
+    target = Target(arguments, servers, report)
+    if why := describe_dn(arguments.group or [], target.group_names):
+        raise mistaken("--group", why)
+    return target
 
 
 def _write(

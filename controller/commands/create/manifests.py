@@ -5,6 +5,7 @@ import csv
 import json
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
+from itertools import pairwise
 from typing import Any, Final
 
 from controller.api import (
@@ -19,6 +20,7 @@ from controller.api import (
 from controller.api.names import ProfilePolicy
 from controller.api.specs import find_violations
 from controller.commands.reading.peoplelist import Person
+from controller.commands.terminal.text import quoted
 from controller.commands.writing.manifest import Manifest
 from controller.commands.writing.objectnames import LONGEST_OF_USERS, ObjectNames
 from controller.commands.writing.policies import (
@@ -32,6 +34,7 @@ from controller.ownership.entries import is_reserved
 from lldap.names import group_key, user_key
 
 _FLAGS: Final = {"email": "--email", "displayName": "--display-name", "groups": "--group"}
+_PART_OF_DN: Final = re.compile(r"\W*(?:cn|ou|dc|o)\s*=", re.IGNORECASE)
 
 
 def manifest_of(
@@ -64,11 +67,31 @@ def spec_of_row(person: Person, flags: list[str], known: Collection[str]) -> dic
     `flags` has the values of `--group`. A cell separates groups with commas as that flag does, and
     also with semicolons, vertical bars or line breaks.
     """
-    parts: list[str] = []
-    for cell in person.groups:
-        parts += [cell] if group_key(cell) in known else re.split(r"[;|\r\n]", cell)
-    names = [*filter(None, map(str.strip, parts)), *flags]
-    return _person(person.fields, _split_groups(names, known))
+    names = [name for cell in person.groups for name in split_cell(cell, known)]
+    return _person(person.fields, _split_groups([*names, *flags], known))
+
+
+def split_cell(cell: str, known: Collection[str]) -> list[str]:
+    """Split a cell of groups at each separator but the comma, unless it names a known group."""
+    parts = [cell] if group_key(cell) in known else re.split(r"[;|\r\n]", cell)
+    return [*filter(None, map(str.strip, parts))]
+
+
+def describe_dn(values: Iterable[str], known: Collection[str]) -> str | None:
+    """Return a message if one of the values for groups is an LDAP DN, or else None.
+
+    Such a value would be split at its commas, and parts such as `dc=org` would become groups. The
+    names of known groups are accepted, and so is a name in double quotes, which is not split.
+    """
+    for text in values:
+        for pair in pairwise(_split_groups([text], known)):
+            is_known = all(group_key(each) in known for each in pair)
+            if not is_known and all(map(_PART_OF_DN.match, pair)):
+                return (
+                    f"has the LDAP DN {quoted(text)}. Write only each group's name, such as staff "
+                    "for cn=staff,dc=example,dc=org"
+                )
+    return None
 
 
 def named_manifest(kind: Kind, spec: dict[str, Any], namespace: str, instance: str) -> Manifest:

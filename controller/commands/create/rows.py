@@ -1,13 +1,18 @@
 """Builds a manifest for each row of a list of people, and finds the rows that cannot have one."""
 
 from collections import defaultdict
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from typing import Any, NamedTuple
 
 from controller.api import LLDAP_USER
 from controller.api.shared import parse_expiry
 from controller.api.specs import find_violations
-from controller.commands.create.manifests import named_manifest, spec_of_row
+from controller.commands.create.manifests import (
+    describe_dn,
+    named_manifest,
+    spec_of_row,
+    split_cell,
+)
 from controller.commands.create.target import Target
 from controller.commands.reading.peoplelist import PeopleList, Person
 from controller.commands.refusals import ERROR, FAILED
@@ -44,7 +49,7 @@ def manifests_of_rows(
     for person in listed.people:
         line = person.line
         spec = spec_of_row(person, groups, target.group_names)
-        if mistakes := list(_describe_mistakes(spec, line, first_lines)):
+        if mistakes := list(_describe_mistakes(person, spec, target.group_names, first_lines)):
             listed.mistakes += [(line, each) for each in mistakes]
             continue
         manifest = named_manifest(LLDAP_USER, spec, target.namespace, target.live.instance)
@@ -139,9 +144,16 @@ def _listed(groups: Iterable[str]) -> str:
 
 
 def _describe_mistakes(
-    spec: dict[str, Any], line: int, first_lines: dict[tuple[str, str], int]
+    person: Person,
+    spec: dict[str, Any],
+    known: Collection[str],
+    first_lines: dict[tuple[str, str], int],
 ) -> Iterator[str]:
     """Yield the row's invalid fields, and its username or address if an earlier row has it too."""
+    line = person.line
+    values = (each for cell in person.groups for each in split_cell(cell, known))
+    if why := describe_dn(values, known):
+        yield f"a cell for groups {why}"
     yield from map(str, find_violations(LLDAP_USER.spec, spec, "spec"))
     keys = {"username": user_key(spec["username"]), "address": email_key(spec["email"])}
     for word, key in keys.items():

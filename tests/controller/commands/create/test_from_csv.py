@@ -128,6 +128,55 @@ def test_missing_group_is_named_once_with_the_capitals_of_the_list(cli_bed):
     assert 'no group "Famly" was found; the nearest is "family"' in err
 
 
+@pytest.mark.parametrize(
+    "cell",
+    [
+        "CN=Choir,OU=Clubs,DC=school,DC=test",
+        "cn=choir,ou=groups,dc=test",
+        "cn = Brass Band , ou = Clubs , o = School",
+        "CN=Choir\\, senior,CN=Users,DC=test",
+        "family; cn=choir,dc=test|cn=band,dc=test",
+        "['cn=choir,ou=groups,dc=test']",
+    ],
+)
+def test_list_is_refused_with_each_line_whose_groups_are_dns(cli_bed, cell):
+    save("user,mail,groups", f'a,a@b.example,"{cell}"', "b,b@b.example,", f'c,c@b.example,"{cell}"')
+    before = files(cli_bed)
+    code, _, err = cli_bed.run(CREATE)
+    assert (code, files(cli_bed)) == (2, before)
+    *lines, _ = err.splitlines()
+    assert [line.split(":")[1] for line in lines] == ["2", "4"]
+    assert all("LDAP DN" in line and "name" in line for line in lines)
+
+
+@pytest.mark.parametrize("source", ["a --email a@b.example", "--from-csv people.csv"])
+def test_dn_in_group_flag_is_refused_unless_a_group_has_that_name(cli_bed, source):
+    save("a,a@b.example")
+    line = f"create user {source} --group cn=choir,dc=test --output accounts"
+    code, _, err = cli_bed.run(line)
+    assert (code, "--group" in err, "LDAP DN" in err) == (2, True, True)
+    cli_bed.must("create group cn=choir,dc=test --output accounts")
+    cli_bed.must(line)
+
+
+@pytest.mark.parametrize(
+    ("existing", "cell", "groups"),
+    [
+        (["cn=choir,dc=test"], "CN=Choir,DC=test; family", ["CN=Choir,DC=test", "family"]),
+        (["ou=east", "ou=west"], "ou=east,ou=west", ["ou=east", "ou=west"]),
+        ([], "tier=gold, dc=paris", ["tier=gold", "dc=paris"]),
+        ([], '""cn=choir,dc=test""', ["cn=choir,dc=test"]),
+    ],
+    ids=["existing group", "existing parts", "other names with =", "name in quotes"],
+)
+def test_group_names_that_resemble_a_dn_are_accepted(cli_bed, existing, cell, groups):
+    for name in existing:
+        cli_bed.must(f"create group {name} --output accounts")
+    save("user,mail,groups", f'a,a@b.example,"{cell}"')
+    cli_bed.must(CREATE)
+    assert yaml.safe_load(cli_bed.file("a").read_text())["spec"]["groups"] == groups
+
+
 @pytest.mark.parametrize("flags", ["", "--output accounts"], ids=["cluster", "folder"])
 def test_notes_name_existing_people_whose_rows_have_changed(cli_bed, flags):
     header = "user,mail,team,expires,status"
