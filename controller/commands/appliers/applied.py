@@ -80,10 +80,13 @@ def find_unapplied_entries(live: Object) -> dict[str, list[str]]:
 
     The keys are the names of the lists in the spec. The result is empty if no tool applies the
     object, because no manifest then contradicts its lists. It is also empty for Helm 3, whose last
-    manifest the object does not reveal.
+    manifest the object does not reveal, and for a client-side apply whose stored manifest is gone,
+    as it is after `kubectl replace`.
     """
     appliers = find_appliers(live)
     if not appliers or is_skipped_by_flux(live, live):
+        return {}
+    if not last_applied(live) and any(each.method is Method.CLIENT_SIDE for each in appliers):
         return {}
     manifest = {"metadata": {}, "spec": dict(_applied_lists(live))}
     results = [result for each in appliers for result in merge_results(each, manifest, live)]

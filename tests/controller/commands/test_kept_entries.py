@@ -256,6 +256,14 @@ def test_no_finding_unless_entry_is_in_no_manifest_and_certainly_stays(bed, step
     assert (warnings(bed, [body]), doctor(bed)) == ([], HEALTHY)
 
 
+def test_doctor_reports_no_entry_if_manifest_of_client_side_apply_is_lost(bed):
+    """`kubectl replace` removes the stored manifest, but keeps the field manager of the apply."""
+    create(bed, stored(IDA), "kubectl-client-side-apply")
+    appliers.patch(bed, IDA, {"metadata": {"annotations": None}}, "kubectl-replace")
+    bed.run(3)
+    assert doctor(bed) == HEALTHY
+
+
 def applied_by_second_tool(bed):
     apply(bed, [IDA])
     appliers.server_side(bed, IDA | {"spec": {"groups": ["payroll"]}}, "payroll-team")
@@ -272,7 +280,8 @@ def applied_by_kubectl_beside_flux(bed):
 def only_created_by_flux(bed):
     body = annotated(IDA, {f"{FLUX}/ssa": "IfNotPresent"})
     appliers.flux(bed, body)
-    edit(bed, body, **BOTH)
+    # Flux would remove an entry of kubectl anyway, so use a field manager that Flux leaves alone.
+    edit(bed, body, "headlamp", **BOTH)
     return body
 
 
