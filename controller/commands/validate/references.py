@@ -33,7 +33,7 @@ from controller.commands.terminal.text import quoted
 from controller.harness import Resource
 from controller.kubernetes.cache import attribute_index_key, names_in, on_other_target, targets_of
 from controller.kubernetes.resource import instance_of
-from controller.login.record import GENERATING
+from controller.login.record import GENERATING, policy_of
 from controller.ownership.entries import is_built_in, lldap_name_of, virtual_name
 from controller.ownership.transfer import successor_key
 from controller.reconcilers.entry.attributes import shape_of
@@ -184,7 +184,7 @@ class References:
         path = "spec.passwordSecretRef"
         for user in self._claims[LLDAP_USER].values():
             name = password_secret_ref(user.resource.raw).get("name")
-            if name and user.resource.spec.get("passwordPolicy") in GENERATING:
+            if name and policy_of(user.resource) in GENERATING:
                 first = owners.setdefault(f"{user.resource.namespace}/{name}", user)
                 is_named = all(
                     each.resource.spec.get("passwordSecretRef") for each in (first, user)
