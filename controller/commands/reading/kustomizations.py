@@ -240,6 +240,12 @@ class Kustomizations:
                 changing[given] = True
         return list(changing)
 
+    def mark_builds(self, secrets: Mapping[Path, Sequence[FileObject]]) -> None:
+        """Fill in `builds` of each file's Secrets, as `mark_changes` does for lldap objects."""
+        for given in self._given:
+            for each in (each for file in self._files_of(given) for each in secrets.get(file, ())):
+                each.builds.add(given.file)
+
     def lacking(self, file: Path) -> Kustomization | None:
         """Return the kustomization that omits `file` from its `resources`.
 

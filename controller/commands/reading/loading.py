@@ -59,6 +59,8 @@ class Loaded:
 
     objects: list[FileObject] = field(default_factory=list)
     secrets: dict[str, FileObject] = field(default_factory=dict)
+    secret_manifests: list[FileObject] = field(default_factory=list)
+    """Every unencrypted Secret manifest, whereas `secrets` has only the last one of each name."""
     hidden_secrets: dict[str, str] = field(default_factory=dict)
     """The Secrets whose values cannot be read, such as encrypted ones, each with the reason."""
     unread: list[str] = field(default_factory=list)
@@ -141,6 +143,7 @@ class _Loader:
         else:
             found = kustomizations.find_unapplied([r for r, m in files.items() if m.objects])
             self._warn_of_unapplied({files[real].name: each for real, each in found.items()})
+        kustomizations.mark_builds({r: m.secret_manifests for r, m in files.items()})
         for manifests in files.values():
             self.add(manifests)
         if any(m.objects for real, m in self._by_real_path.items() if real not in listed):
@@ -159,7 +162,8 @@ class _Loader:
     def add(self, manifests: Manifests) -> None:
         """Add the objects and Secrets of one file or stream, and report its parse errors."""
         self._loaded.objects += manifests.objects
-        self._loaded.secrets |= manifests.secrets
+        self._loaded.secrets |= {each.resource.key: each for each in manifests.secret_manifests}
+        self._loaded.secret_manifests += manifests.secret_manifests
         self._loaded.hidden_secrets |= manifests.hidden_secrets
         self._unreadable_secrets += [(manifests.name, text) for text in manifests.broken_secrets]
         for line, why in manifests.errors:

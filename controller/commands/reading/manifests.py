@@ -47,11 +47,11 @@ _SECRET_MAKERS: Final = {
 
 @dataclass(slots=True)
 class Manifests:
-    """The relevant contents of one file or stream. Secrets are keyed by `namespace/name`."""
+    """The relevant contents of one file or stream. `hidden_secrets` is keyed as in `Loaded`."""
 
     name: str
     objects: list[FileObject] = field(default_factory=list)
-    secrets: dict[str, FileObject] = field(default_factory=dict)
+    secret_manifests: list[FileObject] = field(default_factory=list)
     hidden_secrets: dict[str, str] = field(default_factory=dict)
     broken_secrets: list[str] = field(default_factory=list, repr=False)
     """The raw text of each document that looks like a Secret but cannot be parsed."""
@@ -164,7 +164,7 @@ def _sort(found: FileObject, manifests: Manifests) -> None:
     resource = found.resource
     kind = str(found.body.get("kind"))
     if kind == "Secret" and not is_encrypted(body):
-        manifests.secrets[resource.key] = found
+        manifests.secret_manifests.append(found)
     elif kind == "Secret":
         manifests.hidden_secrets[resource.key] = ENCRYPTED
     elif kind in _SECRET_MAKERS:
