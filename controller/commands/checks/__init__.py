@@ -3,7 +3,8 @@
 No command may import another, so a check that two commands need is kept here. For example, both
 `validate` and `plan` call `check_objects`, which reports a misspelt field with its file and line.
 
-`objects.py` and `secrets.py` check manifests. `addresses.py` finds the e-mail addresses of leavers,
-and `unixids.py` finds Unix ids that are used twice. `owners.py` finds the accounts and groups in
-lldap that belong to an instance of the operator. The modules are independent of each other.
+`objects.py` and `secrets.py` check manifests, and `secrets.py` also finds accounts that share a
+password. `addresses.py` finds the e-mail addresses of leavers, and `unixids.py` finds Unix ids that
+are used twice. `owners.py` finds the accounts and groups in lldap that belong to an instance of the
+operator. The modules are independent of each other.
 """

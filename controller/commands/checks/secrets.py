@@ -1,20 +1,32 @@
-"""Checks the passwords in the unencrypted Secret manifests that `validate` and `plan` read."""
+"""Checks the passwords in unencrypted Secret manifests, and finds accounts that share a password.
+
+A copied manifest that keeps the name of its Secret gives one person the password of another. That
+is only a warning, because some people share a password on purpose.
+"""
 
 import base64
+from collections import defaultdict
+from collections.abc import Iterable, Iterator
+from contextlib import suppress
 from typing import Final
 
-from controller.api import PasswordPolicy
+from controller.api import LLDAP_USER, PasswordPolicy
 from controller.commands.reading.files import mapping_in
 from controller.commands.reading.findings import FileObject, ManifestFindings
 from controller.commands.reading.loading import Loaded
 from controller.commands.reading.manifests import ENCRYPTED
 from controller.commands.reading.placeholders import describe_placeholder, is_encrypted_text
 from controller.commands.reading.variables import is_substituted, variables_in
+from controller.commands.terminal.text import join_names
 from controller.harness import Resource
+from controller.ownership.entries import lldap_name_of
 from lldap.passwords import PasswordRejected, check_password, password_warnings
+
+OWN_SECRET: Final = "give each LldapUser a Secret of its own"  # noqa: S105 - a message
 
 _READ_POLICIES: Final = (None, PasswordPolicy.MANAGE, PasswordPolicy.INITIAL_ONLY)
 _SOURCE_PATHS: Final = ("spec.passwordSecretRef.name", "spec.passwordSecretRef.key")
+_READER_PATHS: Final = ("metadata.name", "metadata.namespace", "spec.username")
 
 
 def secret_value(secret: FileObject, key: str) -> bytes | None:
@@ -74,6 +86,87 @@ def check_secrets(loaded: Loaded, findings: ManifestFindings) -> None:
             _check_secret(user, loaded.secrets[name], key, findings)
         elif name in loaded.hidden_secrets:
             findings.not_checked(user, "spec.passwordSecretRef", loaded.hidden_secrets[name])
+    _warn_of_replaced_secrets(loaded, findings)
+
+
+def is_known_reader(user: FileObject) -> bool:
+    """Return whether Flux and Kustomize leave unchanged which account reads which password."""
+    return user.knows(*_READER_PATHS, *_SOURCE_PATHS, "spec.passwordPolicy")
+
+
+def find_shared_passwords(objects: Iterable[Resource]) -> Iterator[tuple[list[Resource], str]]:
+    """Yield the LldapUsers and a message for each key of a Secret that several accounts read.
+
+    Only passwordPolicy Manage counts, because InitialOnly lets each person replace the password.
+    Two LldapUsers with one username, as during a move, are one account. No Secret is read.
+    """
+    readers = defaultdict(list)
+    for each in objects:
+        is_account = each.kind == LLDAP_USER.kind and lldap_name_of(each) and not each.deleting
+        source = password_source(each) if is_account else None
+        if source and each.spec.get("passwordPolicy") != PasswordPolicy.INITIAL_ONLY:
+            readers[source].append(each)
+    for (name, key), users in sorted(readers.items()):
+        if len(accounts := sorted(set(map(lldap_name_of, users)))) > 1:
+            found = f"{join_names(accounts)} read the same key {key} of Secret {name}"
+            yield users, f"{found}, so they can log in as each other"
+
+
+def warn_of_shared_passwords(loaded: Loaded, findings: ManifestFindings) -> None:
+    """Warn once about each key of a Secret that several of the loaded accounts read."""
+    reported = set()
+    for together in _applied_together(filter(is_known_reader, loaded.objects)):
+        files = {id(each.resource): each for each in together}
+        for users, found in find_shared_passwords(each.resource for each in together):
+            if (source := password_source(users[0])) not in reported:
+                reported.add(source)
+                last = files[id(users[-1])]
+                findings.warning(last, "spec.passwordSecretRef", f"{found}: {OWN_SECRET}")
+
+
+def _warn_of_replaced_secrets(loaded: Loaded, findings: ManifestFindings) -> None:
+    """Warn once about each password Secret that two manifests define with different contents."""
+    readers = {
+        source[0]: each
+        for each in reversed(loaded.objects)
+        if is_known_reader(each) and (source := password_source(each.resource))
+    }
+    for together in _applied_together(loaded.secret_manifests):
+        seen: dict[str, tuple[FileObject, object]] = {}
+        for each in together:
+            name = each.resource.key
+            if name in readers and (contents := _contents(each)) is not None:
+                first, expected = seen.setdefault(name, (each, contents))
+                if contents != expected:
+                    why = (
+                        f"{first.file}:{first.line_of('metadata.name')} defines this Secret with "
+                        "other contents, so the manifest that is applied last decides the password "
+                        f"of {readers.pop(name)}: rename or remove one"
+                    )
+                    findings.warning(each, "metadata.name", why)
+
+
+def _contents(secret: FileObject) -> dict[str, bytes | None] | None:
+    """Return the Secret's values by key, or None if a value is encrypted or invalid."""
+    keys = mapping_in(secret.body, "data") | mapping_in(secret.body, "stringData")
+    with suppress(ValueError):
+        if all(why_filled_in_later(secret, key) != ENCRYPTED for key in keys):
+            return {key: secret_value(secret, key) for key in keys}
+    return None
+
+
+def _applied_together(manifests: Iterable[FileObject]) -> list[list[FileObject]]:
+    """Group the manifests that are applied together, and return the largest group first.
+
+    Each Kustomize build is a group, because overlays may be meant for different clusters. Other
+    manifests without a namespace are grouped by folder, because each folder may get its own.
+    """
+    groups = defaultdict(list)
+    for each in manifests:
+        is_apart = each.is_namespace_assumed or each.file.startswith("<kustomize ")
+        for build in sorted(each.builds) or [each.source if is_apart else ""]:
+            groups[build, each.is_namespace_assumed].append(each)
+    return sorted(groups.values(), key=len, reverse=True)
 
 
 def _check_secret(

@@ -11,6 +11,7 @@ from controller.api.commands import command_line
 from controller.api.passwordsecret import SECRET_REFUSED
 from controller.api.reasons import Reason
 from controller.commands.checks.owners import owned_entries
+from controller.commands.checks.secrets import OWN_SECRET, find_shared_passwords
 from controller.commands.checks.unixids import ADVICE, describe_shared_ids
 from controller.commands.cluster.connections import listed
 from controller.commands.cluster.installers import how_to_allow_secrets
@@ -89,6 +90,8 @@ class ObjectChecks:
         users = [each for each in served if each.kind == LLDAP_USER.kind]
         self._former_namespace(served, settings)
         self._secrets(users)
+        for _, shared in find_shared_passwords(users):
+            self._findings.note("shared passwords", shared, OWN_SECRET)
         now = self._servers.clock.now()
         if self._directory is None:
             lockouts.check_waiting_lock_outs(users, now, self._findings)

@@ -10,6 +10,12 @@ from controller.api.commands import command_line
 from controller.api.reasons import Reason
 from controller.commands.appliers.applied import how_to_settle
 from controller.commands.checks.addresses import describe_reuse, find_former_holders
+from controller.commands.checks.secrets import (
+    OWN_SECRET,
+    find_shared_passwords,
+    is_known_reader,
+    password_source,
+)
 from controller.commands.checks.unixids import ADVICE, describe_shared_ids
 from controller.commands.cluster.installers import how_to_allow_secrets, locate_settings
 from controller.commands.plan.lldapdiff import diff_lldap
@@ -115,6 +121,8 @@ def _simulate(
         )
     plan.warnings.extend(describe_remaining_access(staging, simulation, plan.changes))
     plan.warnings.extend(_reused_addresses(sources, staging, simulation))
+    plan.warnings.extend(_shared_passwords(loaded, staging))
+    plan.warnings.extend(_replaced_passwords(loaded, staging, plan))
     plan.warnings.extend(_advice(sources, staging, plan))
     if is_outdated:
         plan.unknown.append(
@@ -139,6 +147,43 @@ def _reused_addresses(sources: Sources, staging: Staging, simulation: Simulation
         if name not in before or before[name].email != user.email:
             for former in sorted(holders.get(email_key(user.email), set()) - {name}):
                 yield describe_reuse(name, former)
+
+
+def _shared_passwords(loaded: Loaded, staging: Staging) -> Iterator[str]:
+    """Yield a warning for each password that an LldapUser of the manifests shares after the apply.
+
+    The other LldapUser may exist only in the cluster. A manifest with a variable in its reference
+    to the Secret is skipped, because the simulation uses a made-up reference for it.
+    """
+    unknown = {str(each) for each in loaded.objects if not is_known_reader(each)}
+    after = map(Resource, staging.cluster.objects[LLDAP_USER.kind].values())
+    known = (each for each in after if f"{each.kind} {each.key}" not in unknown)
+    for users, found in find_shared_passwords(known):
+        if any((each.kind, each.key) in staging.declared for each in users):
+            yield f"{found}: {OWN_SECRET}"
+
+
+def _replaced_passwords(loaded: Loaded, staging: Staging, plan: Plan) -> Iterator[str]:
+    """Yield a warning for each Secret that stands beside one LldapUser but sets another's password.
+
+    This happens if only a copied file is planned, and the copy has a new passwordSecretRef but the
+    original's Secret. A Secret in a file without an LldapUser is taken to be an intended rotation.
+    """
+    users = [each for each in loaded.objects if each.resource.kind == LLDAP_USER.kind]
+    files = {each.file for each in users}
+    read = {source[0] for each in users if (source := password_source(each.resource))}
+    strays = {
+        key: e.file for key, e in loaded.secrets.items() if e.file in files and key not in read
+    }
+    changed = {each.name for each in plan.changes if "set the password" in each.steps}
+    for user in map(Resource, staging.cluster.objects[LLDAP_USER.kind].values()):
+        name, _ = password_source(user) or ("", "")
+        is_other = (user.kind, user.key) not in staging.declared
+        if is_other and name in strays and lldap_name_of(user) in changed:
+            yield (
+                f"Secret {name} in {strays.pop(name)} replaces the password of {user.kind} "
+                f"{user.key}, which is not in the files: if the file is a copy, rename the Secret"
+            )
 
 
 def _advice(sources: Sources, staging: Staging, plan: Plan) -> Iterator[str]:

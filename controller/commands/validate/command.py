@@ -8,7 +8,7 @@ from typing import BinaryIO
 
 from controller.api import INSTANCE_LABEL
 from controller.commands.checks.objects import check_objects
-from controller.commands.checks.secrets import check_secrets
+from controller.commands.checks.secrets import check_secrets, warn_of_shared_passwords
 from controller.commands.reading.arguments import Inputs
 from controller.commands.reading.findings import Level, ManifestFindings
 from controller.commands.reading.loading import load_objects
@@ -55,6 +55,7 @@ def run_validate(
             objects, findings, home=home, allow_external=arguments.allow_external, unread=unread
         ).check()
     check_secrets(loaded, findings)
+    warn_of_shared_passwords(loaded, findings)
 
     found = findings.all()
     mistakes = findings.count()
