@@ -68,7 +68,7 @@ class Mirror:
       `add_edge`. Hold your lock for that account or group meanwhile, so that updates are stored in
       the order of the writes. Store the result of reading a single entry in the same way.
     - A refresh never undoes a change that a caller made to the mirror after the refresh began.
-    - Attribute values longer than `models.LARGE_VALUE`, such as photos, are stored as digests.
+    - Long attribute values, such as photos, are stored as digests (see `models.short`).
     """
 
     def __init__(

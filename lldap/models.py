@@ -11,6 +11,13 @@ LARGE_VALUE = 512
 Otherwise, the users' photos would fill the operator's memory.
 """
 
+OWN_PREFIX = "kubernetes-"
+"""The values of an attribute whose name begins with this text are never replaced with digests.
+
+The operator stores its own state in such attributes. It parses their values from the mirror, and
+writes some of them back to lldap, so it needs each value whole.
+"""
+
 
 class Target(enum.Enum):
     """Whether an attribute belongs to users or to groups."""
@@ -46,9 +53,11 @@ class Digest(str):  # noqa: SLOT000 - `size` has a default, which a slot cannot 
         return digest
 
 
-def short(value: str) -> str:
-    """Return the value itself, or its Digest if it is long."""
-    return Digest.of(value) if len(value) > LARGE_VALUE else value
+def short(value: str, attribute: str = "") -> str:
+    """Return the value itself, or its Digest if it is long and `attribute` lacks OWN_PREFIX."""
+    if len(value) <= LARGE_VALUE or attribute.lower().startswith(OWN_PREFIX):
+        return value
+    return Digest.of(value)
 
 
 Attributes = Mapping[str, tuple[str, ...]]
@@ -111,8 +120,10 @@ def compact(attributes: Attributes) -> Attributes:
 
 
 def digested(attributes: Attributes) -> Attributes:
-    """Return the attributes with a Digest for each value longer than LARGE_VALUE."""
-    return compact({name: tuple(map(short, value)) for name, value in attributes.items()})
+    """Return the attributes with a Digest for each value that `short` replaces."""
+    return compact(
+        {name: tuple([short(text, name) for text in value]) for name, value in attributes.items()}
+    )
 
 
 def digested_size(attributes: Attributes) -> int:
@@ -235,7 +246,7 @@ class Schema:
 class Directory:
     """The result of a full read of lldap: all users, all groups and the schema.
 
-    Attribute values longer than LARGE_VALUE are replaced with digests.
+    Long attribute values are replaced with digests (see `short`).
     """
 
     users: Sequence[User]

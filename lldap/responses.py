@@ -227,12 +227,12 @@ class _Reader:
     def _attribute(self, name: str, value: object) -> _Column:
         if type(value) is not list:
             raise TypeError
-        texts = [self._value(text) for text in value]
+        texts = [self._value(name, text) for text in value]
         return name, (texts[0] if len(texts) == 1 else tuple(texts))
 
-    def _value(self, raw: object) -> str:
+    def _value(self, name: object, raw: object) -> str:
         text = _text(raw)
-        return short(text) if self._digests else text
+        return short(text, _text(name)) if self._digests else text
 
     def id_and_name(self, values: list[object]) -> tuple[int, str]:
         return _number(values[0]), _text(values[1])

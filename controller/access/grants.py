@@ -10,7 +10,9 @@ record is kept in lldap. The attribute has three kinds of value:
   Each grant is identified by its group's id and a digest.
 - `revision 3` is a counter that reveals a restored database.
 
-Unknown values are kept and ignored, as version 0.2 does too.
+Unknown values are kept and ignored, as version 0.2 does too. The exception is `sha256:...`, which
+releases up to 0.12.3 added at each resync if an `author` value was long. These digests are removed,
+because they can fill the attribute up to MariaDB's limit.
 """
 
 import enum
@@ -174,6 +176,7 @@ _GRANT: Final = re.compile(
 )
 _AUTHOR: Final = re.compile(r"author (\S+) (\S+)((?: [0-9]+:[0-9a-f]+)+)")
 _REVISION: Final = re.compile("revision ([0-9]{1,18})")
+_STRAY_DIGEST: Final = re.compile("sha256:[0-9a-f]{64}")
 
 
 @functools.lru_cache(maxsize=4096)
@@ -233,6 +236,13 @@ def stored_values(user: User) -> tuple[str, ...]:
     return user.attributes.get(GRANTS_ATTRIBUTE, ())
 
 
+def needs_write(record: GrantRecord, user: User) -> bool:
+    """Return whether the account's attribute differs from `record`, or has digests to remove."""
+    values = stored_values(user)
+    is_stored = record.is_equivalent(parse_record(values))
+    return not is_stored or any(map(_STRAY_DIGEST.fullmatch, values))
+
+
 def format_record(record: GrantRecord, stored: Iterable[str] = ()) -> tuple[str, ...]:
     """Format the record as values of kubernetes-grants, keeping unknown values from `stored`."""
     grants = sorted(record.all_grants(), key=_position)
@@ -266,4 +276,5 @@ def _reference(key: tuple[Source, int, str, str]) -> str:
 
 
 def _is_understood(text: str) -> bool:
-    return bool(parse_grant(text) or _AUTHOR.fullmatch(text) or _REVISION.fullmatch(text))
+    patterns = (_AUTHOR, _REVISION, _STRAY_DIGEST)
+    return bool(parse_grant(text)) or any(each.fullmatch(text) for each in patterns)

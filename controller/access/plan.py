@@ -7,13 +7,7 @@ from controller.access.cacheview import Account, CacheView
 from controller.access.decision import decide, decide_all
 from controller.access.facts import AccountFacts
 from controller.access.gather import gather_facts
-from controller.access.grants import (
-    LOGOUT_DUE,
-    GrantRecord,
-    Source,
-    parse_record,
-    stored_values,
-)
+from controller.access.grants import LOGOUT_DUE, GrantRecord, Source, needs_write, stored_values
 from controller.access.privileges import gives_privileges, is_protected
 from controller.access.verdict import Cause, Decision, GrantState, Verdict
 from controller.ownership.entries import lldap_name_of, name_of
@@ -41,7 +35,7 @@ class AccessPlan:
     @property
     def changes_record(self) -> bool:
         """Whether the planned record of grants differs from the account's attribute in lldap."""
-        return not self.record.is_equivalent(parse_record(stored_values(self.account.user)))
+        return needs_write(self.record, self.account.user)
 
     @property
     def joined_groups(self) -> set[str]:

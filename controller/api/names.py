@@ -80,6 +80,7 @@ FORMER_OWNER_ATTRIBUTE: Final = "kubernetes-former-owner"
 # This lldap attribute records when an account or group in the recycle bin is due for deletion.
 RECYCLE_BIN_ATTRIBUTE: Final = "kubernetes-recycle-bin"
 DELETION_ATTRIBUTES: Final = (FORMER_OWNER_ATTRIBUTE, RECYCLE_BIN_ATTRIBUTE)
+# Each name must begin with `lldap.models.OWN_PREFIX`, so that the mirror keeps its values whole.
 OPERATOR_ATTRIBUTES: Final = (
     OWNER_ATTRIBUTE,
     GRANTS_ATTRIBUTE,

@@ -272,7 +272,7 @@ def _whole(directory: Directory, selection: Selection, client: Client, report: R
     hashes, to save memory.
     """
     reads = count(1)
-    patterns = [*map(attribute_key, selection.attributes or ["*"]), *OPERATOR_ATTRIBUTES]
+    patterns = list(map(attribute_key, selection.attributes or ["*"]))
 
     def is_needed(name: str, value: Sequence[str]) -> bool:
         return _size(value) <= LARGEST_OBJECT and any(fnmatchcase(name, each) for each in patterns)

@@ -22,6 +22,7 @@ from controller.access.grants import (
     GrantRecord,
     Source,
     format_record,
+    needs_write,
     parse_record,
     stored_values,
 )
@@ -374,7 +375,7 @@ class MembershipWriter:
             # fall back to that backup, and the erased grants would count again.
             revision = max(revision, 1)
         record = replace(record, revision=revision)
-        if not record.is_equivalent(stored):
+        if needs_write(record, user):
             user = self._send_record(user, format_record(record, stored_values(user)))
         self.records.remember(user)
 
