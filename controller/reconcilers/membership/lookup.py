@@ -3,6 +3,7 @@
 from controller.access.cacheview import CacheView
 from controller.access.gather import may_be_former_grant
 from controller.access.generated import digest, is_generated
+from controller.access.grants import Source
 from controller.access.plan import AccessPlan, plan_access
 from controller.access.specs import group_name_of, user_id_of
 from controller.access.verdict import Decision
@@ -22,12 +23,14 @@ def label(resource: Resource) -> str:
 def groups_of(view: CacheView, resource: Resource) -> list[Group]:
     """Return the group in spec.groupName, and groups that had this name before a rename.
 
-    The renamed groups are found in the account's record of grants and in the signed status.
+    The renamed groups are found in the account's record of grants and in the signed status. An
+    includeGroups grant shows no rename, because its name is that of the included group.
     """
     user = view.mirror.user(user_id_of(resource))
     name = group_key(group_name_of(resource))
     recorded = view.records.read(user, view.owner(user)).all_grants() if user else ()
-    ids = {grant.group_id for grant in recorded if group_key(grant.name) == name}
+    direct = (grant for grant in recorded if grant.source is not Source.INCLUDE)
+    ids = {grant.group_id for grant in direct if group_key(grant.name) == name}
     if named := view.mirror.group_by_name(name):
         ids.add(named.id)
     stored = OwnershipStatus(resource.recorded)
