@@ -13,7 +13,8 @@ from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.entry.converge import Context, P, Step
 from controller.telemetry.events import EventReason, EventRecorder
 from lldap import AttributeSchema, InvalidValue, Target, User
-from lldap.values import equal, parse
+from lldap.models import LARGE_VALUE, Digest
+from lldap.values import Value, parse
 
 _UNSET = ("",)
 
@@ -72,8 +73,7 @@ def _withdrawal(ctx: Context, names: Iterable[str]) -> Update:
             # Send the values as the spec writes them, because the mirror has only the digest of a
             # long value.
             stored = ctx.observed_entry.attributes[name]
-            kept = tuple(each for each in wanted if _has_match(schema, [each], stored))
-            if kept:
+            if kept := _matching(schema, wanted, stored):
                 insert[name] = kept
             else:
                 remove.append(name)
@@ -88,14 +88,31 @@ def _outdated(ctx: Context, names: Iterable[str]) -> Iterable[tuple[str, Attribu
         if not stored or stored == wanted:
             continue
         schema = ctx.cache_view.mirror.attribute(target, name)
-        if schema and not all(_has_match(schema, wanted, [each]) for each in stored):
+        if schema and len(_matching(schema, stored, wanted)) < len(stored):
             yield name, schema
 
 
-def _has_match(schema: AttributeSchema, wanted: Iterable[str], stored: Sequence[str]) -> bool:
-    """Return whether a valid value in `wanted` means the same as a value in `stored`."""
-    valid = (each for each in wanted if _is_valid(schema, [each]))
-    return any(equal(schema, [one], [other]) for one in valid for other in stored)
+def _matching(
+    schema: AttributeSchema, texts: Iterable[str], others: Iterable[str]
+) -> tuple[str, ...]:
+    """Return each value in `texts` that means the same as a value in `others`."""
+    known = {form for each in others for form in _forms(schema, each)}
+    return tuple(each for each in texts if not known.isdisjoint(_forms(schema, each)))
+
+
+def _forms(schema: AttributeSchema, text: str) -> list[Value | Digest | None]:
+    """Return the forms in which a value is compared. An invalid value has none, so it matches none.
+
+    The parsed form makes spellings such as `+07` and `7` equal. A long value also has its digest,
+    because the mirror may have only that.
+    """
+    if isinstance(text, Digest):
+        return [text]
+    try:
+        value = parse(schema, [text])
+    except InvalidValue:
+        return []
+    return [value, Digest.of(text)] if len(text) > LARGE_VALUE else [value]
 
 
 def _is_valid(schema: AttributeSchema, texts: Sequence[str]) -> bool:
