@@ -20,6 +20,7 @@ RELEASES = (
     ("0.12.0", "9af7a900"),
     ("0.12.1", "566429fd"),
     ("0.12.2", "2c0f2093"),
+    ("0.12.3", "e70cb18a"),
 )
 """Each release's version and commit, oldest first. Two commits were released as 0.1.0."""
 

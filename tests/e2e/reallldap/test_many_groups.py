@@ -1,0 +1,155 @@
+"""Takes a person in many groups to 0.12.3 and back, with a real API server and lldap.
+
+Release 0.12.3 adds a digest to her record of grants at each reconcile. If LLDAP_DATABASES names
+MariaDB, the tests use that database, and let 0.12.3 fill the attribute to its limit.
+"""
+
+import json
+import os
+import subprocess
+from contextlib import ExitStack
+
+import pytest
+
+from controller.api.names import GRANTS_ATTRIBUTE
+from tests.compat.released.commits import COMMITS, NO_HISTORY, unpack
+from tests.compat.upgrade.releases import PRODUCT
+from tests.e2e.reallldap.installation import Installation
+from tests.e2e.reallldap.servers import SERVERS, needs_servers
+from tests.support.docpages import DOCS, blocks
+from tests.support.envtest import wait_until
+from tests.support.manifestfiles import user
+from tests.support.manygroups import group_names, person_with_grants
+from tests.support.permissions import OWN_NAMESPACE
+from tests.support.planning import apply_object
+
+pytestmark = [needs_servers, pytest.mark.slow, pytest.mark.envtest]
+
+SERVER = max(SERVERS, key=lambda name: name.endswith("mariadb"), default="")
+GROUP = "LldapGroup"
+READERS = "default--lldap-strict-readonly"
+GRANTS = 400
+SECONDS = 300
+ANN = '{user(userId: "ann") {groups {displayName} attributes {name value}}}'
+
+
+@pytest.fixture
+def site(installed_plane, tmp_path):
+    with ExitStack() as stack:
+        yield Installation(stack, installed_plane, SERVER, tmp_path)
+
+
+@pytest.fixture
+def old_release(tmp_path):
+    """Return the variables that make the operator's process run the code of 0.12.3."""
+    folder = tmp_path / "old-code"
+    folder.mkdir()
+    if not unpack(COMMITS["0.12.3"], list(PRODUCT), folder):
+        pytest.skip(NO_HISTORY)
+    return {"PYTHONPATH": str(folder), "PYTHONSAFEPATH": "1"}
+
+
+def groups(site):
+    found = site.by_hand.ask(ANN)
+    return {each["displayName"] for each in found["user"]["groups"]} if "user" in found else set()
+
+
+def record(site):
+    attributes = site.by_hand.ask(ANN)["user"]["attributes"]
+    return next(each["value"] for each in attributes if each["name"] == GRANTS_ATTRIBUTE)
+
+
+def digests(site):
+    return [each for each in record(site) if each.startswith("sha256:")]
+
+
+def is_refused(site):
+    return site.current("LldapMembership", "ann-new")[1] == "Refused"
+
+
+def give_grants(site, count):
+    expected = set(group_names(count))
+    for each in person_with_grants(count, site.home):
+        apply_object(site, each)
+    wait_until(lambda: groups(site) == expected, "ann is in all groups", SECONDS)
+    return expected
+
+
+def disallow_two_groups(site):
+    """Make app-001 and audit stop allowing ann, by a move and by a change of a built-in group."""
+    site.wait(GROUP, READERS, "BuiltIn", OWN_NAMESPACE)
+    site.edit(GROUP, READERS, "BuiltIn", OWN_NAMESPACE, allowedNamespaces=[site.home])
+    site.group("audit", includeGroups=["lldap_strict_readonly"], allowedNamespaces=[OWN_NAMESPACE])
+    found = site.by_hand.ask("{groups {id displayName}}")["groups"]
+    (readers,) = (each["id"] for each in found if each["displayName"] == "lldap_strict_readonly")
+    site.by_hand.add("ann", readers)
+    wait_until(lambda: "audit" in groups(site), "ann is in audit", SECONDS)
+    site.edit(GROUP, READERS, "BuiltIn", OWN_NAMESPACE, allowedNamespaces=[])
+    site.annotate(GROUP, "app-001", "successor", "team-b/app-001")
+    site.group("app-001", "team-b")
+    site.wait(GROUP, "app-001", "Conflict", "team-b")
+    site.delete(GROUP, "app-001")
+    site.wait(GROUP, "app-001", namespace="team-b")
+
+
+def kept_members(plane):
+    """Run the command of the page on upgrades, and return its lines by namespace and name."""
+    (block,) = (each for each in blocks(DOCS / "run/upgrade.md") if "older release" in each.text)
+    environ = os.environ | {"KUBECONFIG": str(plane.write_kubeconfig(plane.admin))}
+    command = ["bash", "-c", block.text]
+    done = subprocess.run(command, env=environ, capture_output=True, text=True, check=False)
+    assert not done.stderr
+    return {tuple(line.split()[:2]): line for line in done.stdout.splitlines()}
+
+
+def test_person_in_60_groups_leaves_groups_that_no_longer_allow_her(site, installed_plane):
+    expected = give_grants(site, 60) - {"app-001"} | {"lldap_strict_readonly"}
+    disallow_two_groups(site)
+    wait_until(lambda: groups(site) == expected, "ann leaves both groups", SECONDS)
+    assert kept_members(installed_plane) == {}
+
+
+def test_advice_for_the_upgrade_ends_memberships_that_0_12_3_kept(
+    site, installed_plane, old_release
+):
+    with site.configured(**old_release):
+        expected = give_grants(site, 60) - {"app-001"} | {"lldap_strict_readonly"}
+        disallow_two_groups(site)
+        wait_until(lambda: len(kept_members(installed_plane)) == 2, "0.12.3 keeps ann", SECONDS)
+    wait_until(lambda: not digests(site), "the record is repaired", SECONDS)
+    assert groups(site) == expected | {"app-001", "audit"}
+    kept = kept_members(installed_plane)
+    assert kept.keys() == {("team-b", "app-001"), (site.home, "audit")}
+    for (namespace, name), line in kept.items():
+        assert "spec: ann" in line
+        allowed = site.get(GROUP, name, namespace)["spec"].get("allowedNamespaces", [])
+        site.merge(GROUP, name, {"spec": {"allowedNamespaces": [*allowed, namespace]}}, namespace)
+    wait_until(lambda: groups(site) == expected, "ann leaves both groups", SECONDS)
+    wait_until(lambda: not kept_members(installed_plane), "no group keeps a member", SECONDS)
+
+
+def test_record_that_0_12_3_filled_is_repaired_and_survives_rollback(site, old_release, tmp_path):
+    expected = give_grants(site, GRANTS)
+    whole = record(site)
+
+    with site.configured(**old_release):
+        wait_until(lambda: digests(site), "0.12.3 adds digests", SECONDS)
+        if SERVER.endswith("mariadb"):
+            wait_until(lambda: "too many groups" in site.operator.text(), "it is full", SECONDS)
+            site.group("new")
+            site.membership("ann", "new")
+            wait_until(lambda: is_refused(site), "ann cannot join", SECONDS)
+        assert groups(site) == expected
+        assert {each for each in whole if not each.startswith("author ")} <= set(record(site))
+
+    site.group("new")
+    site.membership("ann", "new")
+    wait_until(lambda: groups(site) == expected | {"new"}, "ann joins", SECONDS)
+    assert digests(site) == []
+
+    newcomer = tmp_path / "bob.json"
+    newcomer.write_text(json.dumps(user("bob", site.home)))
+    _, said = site.command("plan", str(newcomer), "--output=json")
+    assert [each["name"] for each in json.loads(said)["changes"]] == ["bob"]
+    site.delete("LldapMembership", "ann-new")
+    wait_until(lambda: groups(site) == expected, "ann leaves", SECONDS)
