@@ -5,7 +5,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from typing import Final
 
-from controller.api import KINDS, LLDAP_USER
+from controller.api import KINDS, LLDAP_USER, PasswordPolicy
 from controller.api.commands import command_line
 from controller.api.reasons import Reason
 from controller.commands.appliers.applied import how_to_settle
@@ -35,6 +35,7 @@ from controller.configuration.settings import Settings
 from controller.harness import Resource
 from controller.kubernetes.resource import instance_of
 from controller.login.disabled import inherited_lock_out
+from controller.login.record import policy_of
 from controller.ownership.entries import lldap_name_of
 from controller.ownership.recyclestate import recycled_entries
 from controller.ownership.status import OwnershipStatus
@@ -171,7 +172,9 @@ def _replaced_passwords(loaded: Loaded, staging: Staging, plan: Plan) -> Iterato
     """
     users = [each for each in loaded.objects if each.resource.kind == LLDAP_USER.kind]
     files = {each.file for each in users}
-    read = {source[0] for each in users if (source := password_source(each.resource))}
+    # An LldapUser with InitialOnly does not count, because `_shared_passwords` is silent about it.
+    managed = (e.resource for e in users if policy_of(e.resource) == PasswordPolicy.MANAGE)
+    read = {source[0] for each in managed if (source := password_source(each))}
     strays = {
         key: e.file for key, e in loaded.secrets.items() if e.file in files and key not in read
     }

@@ -157,8 +157,16 @@ def test_plan_warns_of_password_shared_with_live_user_only_if_the_files_have_a_s
         ([holding(HIS), reader("ben")], False),
         ([holding(HIS), reader("ann"), user("cy")], False),
         ([holding(HIS), group("g")], False),
+        ([holding(HIS), reader("ben", passwordPolicy="InitialOnly")], True),
     ],
-    ids=["copy", "same password", "has the other warning", "rotation", "rotation without user"],
+    ids=[
+        "copy",
+        "same password",
+        "has the other warning",
+        "rotation",
+        "rotation without user",
+        "copy with InitialOnly",
+    ],
 )
 def test_plan_warns_if_secret_beside_one_user_replaces_password_of_live_user(objects, warns):
     bed = Bed()
