@@ -5,7 +5,6 @@ import csv
 import json
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
-from itertools import pairwise
 from typing import Any, Final
 
 from controller.api import (
@@ -84,13 +83,12 @@ def describe_dn(values: Iterable[str], known: Collection[str]) -> str | None:
     names of known groups are accepted, and so is a name in double quotes, which is not split.
     """
     for text in values:
-        for pair in pairwise(_split_groups([text], known)):
-            is_known = all(group_key(each) in known for each in pair)
-            if not is_known and all(map(_PART_OF_DN.match, pair)):
-                return (
-                    f"has the LDAP DN {quoted(text)}. Write only each group's name, such as staff "
-                    "for cn=staff,dc=example,dc=org"
-                )
+        parts = list(filter(_PART_OF_DN.match, _split_groups([text], known)))
+        if len(parts) > 1 and not all(group_key(each) in known for each in parts):
+            return (
+                f"has the LDAP DN {quoted(text)}. Write only each group's name, such as staff "
+                "for cn=staff,dc=example,dc=org"
+            )
     return None
 
 

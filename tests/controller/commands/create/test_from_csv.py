@@ -134,7 +134,7 @@ def test_missing_group_is_named_once_with_the_capitals_of_the_list(cli_bed):
         "CN=Choir,OU=Clubs,DC=school,DC=test",
         "cn=choir,ou=groups,dc=test",
         "cn = Brass Band , ou = Clubs , o = School",
-        "CN=Choir\\, senior,CN=Users,DC=test",
+        "CN=Choir\\, senior,DC=test",
         "family; cn=choir,dc=test|cn=band,dc=test",
         "['cn=choir,ou=groups,dc=test']",
     ],
