@@ -142,7 +142,7 @@ def _report_unknown_fields(found: FileObject, findings: ManifestFindings) -> set
         misspelt.add(f"{prefix}{meant}")
         advice = f"write {meant}" if meant else f"write one of {', '.join(known)}"
         if meant in _MEANINGS and name.lower() not in meant.lower():
-            advice = f"the nearest is {meant}, but note that {_MEANINGS[meant]}"
+            advice = f"the nearest is {meant} ({_MEANINGS[meant]})"
         if is_misplaced:
             advice = "it belongs right below spec"
         findings.report(found, path, f"unknown field: {_ELSEWHERE.get(path, advice)}")
