@@ -36,7 +36,7 @@ ANN = '{user(userId: "ann") {groups {displayName} attributes {name value}}}'
 @pytest.fixture
 def site(installed_plane, tmp_path):
     with ExitStack() as stack:
-        yield Installation(stack, installed_plane, SERVER, tmp_path)
+        yield Installation(stack, installed_plane, SERVER, tmp_path, RESYNC_SECONDS="600")
 
 
 @pytest.fixture
