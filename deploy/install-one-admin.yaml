@@ -2316,7 +2316,7 @@ spec:
     spec:
       containers:
       - name: operator
-        image: lldap-operator:0.12.3
+        image: lldap-operator:0.12.4
         imagePullPolicy: IfNotPresent
         args:
         - run
