@@ -1,9 +1,10 @@
 """Takes a person in many groups to 0.12.3 and back, with a real API server and lldap.
 
-Release 0.12.3 adds a digest to her record of grants at each reconcile. If LLDAP_DATABASES names
+Release 0.12.3 adds a digest to her record of grants at each resync. If LLDAP_DATABASES names
 MariaDB, the tests use that database, and let 0.12.3 fill the attribute to its limit.
 """
 
+import itertools
 import json
 import os
 import subprocess
@@ -11,7 +12,7 @@ from contextlib import ExitStack
 
 import pytest
 
-from controller.api.names import GRANTS_ATTRIBUTE
+from controller.api.names import GRANTS_ATTRIBUTE, RECONCILE_AT_ANNOTATION
 from tests.compat.released.commits import COMMITS, NO_HISTORY, unpack
 from tests.compat.upgrade.releases import PRODUCT
 from tests.e2e.reallldap.installation import Installation
@@ -63,8 +64,15 @@ def digests(site):
     return [each for each in record(site) if each.startswith("sha256:")]
 
 
-def is_refused(site):
-    return site.current("LldapMembership", "ann-new")[1] == "Refused"
+def fill_record(site):
+    """Request reconciles of ann, in place of days of resyncs, until lldap refuses her record."""
+    requests = itertools.count()
+
+    def is_full():
+        site.annotate("LldapUser", "ann", RECONCILE_AT_ANNOTATION, str(next(requests)))
+        return "too many groups" in site.message("LldapUser", "ann")
+
+    wait_until(is_full, "the record is full", SECONDS)
 
 
 def give_grants(site, count):
@@ -135,10 +143,10 @@ def test_record_that_0_12_3_filled_is_repaired_and_survives_rollback(site, old_r
     with site.configured(**old_release):
         wait_until(lambda: digests(site), "0.12.3 adds digests", SECONDS)
         if SERVER.endswith("mariadb"):
-            wait_until(lambda: "too many groups" in site.operator.text(), "it is full", SECONDS)
+            fill_record(site)
             site.group("new")
             site.membership("ann", "new")
-            wait_until(lambda: is_refused(site), "ann cannot join", SECONDS)
+            site.wait("LldapMembership", "ann-new", "Refused")
         assert groups(site) == expected
         assert {each for each in whole if not each.startswith("author ")} <= set(record(site))
 
@@ -152,4 +160,6 @@ def test_record_that_0_12_3_filled_is_repaired_and_survives_rollback(site, old_r
     _, said = site.command("plan", str(newcomer), "--output=json")
     assert [each["name"] for each in json.loads(said)["changes"]] == ["bob"]
     site.delete("LldapMembership", "ann-new")
-    wait_until(lambda: groups(site) == expected, "ann leaves", SECONDS)
+    wait_until(lambda: not site.exists("LldapMembership", "ann-new"), "ann leaves", SECONDS)
+    assert groups(site) == expected
+    assert {each for each in record(site) if not each.startswith("revision ")} == set(whole)
