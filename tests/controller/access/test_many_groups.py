@@ -14,8 +14,11 @@ from tests.support.planning import apply_object, report
 from tests.support.setups import bed_for, with_both_setups
 
 READERS = "default--lldap-strict-readonly"
+SLOW = pytest.mark.slow
+# A case with 400 grants takes up to two minutes, so only the full run has all of them.
+SAMPLED = pytest.mark.sampled(every=5, ci=5, per_file=True)
 with_many_grants = pytest.mark.parametrize(
-    "count", [60, *(pytest.param(count, marks=pytest.mark.slow) for count in (128, 400))]
+    "count", [60, pytest.param(128, marks=SLOW), pytest.param(400, marks=[SLOW, SAMPLED])]
 )
 
 
