@@ -4,7 +4,6 @@ Release 0.12.3 adds a digest to her record of grants at each resync. If LLDAP_DA
 MariaDB, the tests use that database, and let 0.12.3 fill the attribute to its limit.
 """
 
-import itertools
 import json
 import os
 import subprocess
@@ -66,13 +65,17 @@ def digests(site):
 
 def fill_record(site):
     """Request reconciles of ann, in place of days of resyncs, until lldap refuses her record."""
-    requests = itertools.count()
 
     def is_full():
-        site.annotate("LldapUser", "ann", RECONCILE_AT_ANNOTATION, str(next(requests)))
         return "too many groups" in site.message("LldapUser", "ann")
 
-    wait_until(is_full, "the record is full", SECONDS)
+    def add_digest():
+        count = len(digests(site))
+        site.annotate("LldapUser", "ann", RECONCILE_AT_ANNOTATION, str(count))
+        wait_until(lambda: len(digests(site)) > count or is_full(), "the record grows", SECONDS)
+
+    while not is_full():
+        add_digest()
 
 
 def give_grants(site, count):
