@@ -21,6 +21,7 @@ RELEASES = (
     ("0.12.1", "566429fd"),
     ("0.12.2", "2c0f2093"),
     ("0.12.3", "e70cb18a"),
+    ("0.12.4", "d8aaae13"),
 )
 """Each release's version and commit, oldest first. Two commits were released as 0.1.0."""
 
