@@ -62,7 +62,7 @@ def gather_facts(
     given = {each.id: each for each in groups}
     waiting = list(given.values())
     renamed = _names_of_renamed_groups(view, account)
-    # Compute the relevant group names lazily, because only groups with includeGroups need them.
+    # Compute the relevant group names lazily, because only a list of several groups needs them.
     reach = cache(partial(names_in_reach, view, account))
     while waiting:
         group = waiting.pop()
@@ -241,7 +241,9 @@ def _inclusions(
     # for each group, so check the grants of other sources if there is no includeGroups grant.
     stored = recorded or grants
     is_from_release = bool(stored) and all(each.author is None for each in stored)
-    for name in (each for each in included_groups(owner) if group_key(each) in reach()):
+    names = included_groups(owner)
+    # Following a single name costs less than `reach`, which visits all of the account's groups.
+    for name in (each for each in names if len(names) == 1 or group_key(each) in reach()):
         group = view.mirror.group_by_name(name)
         adds = not owner.deleting
         renamed = [_renamed_included_group(view, each, name, group) for each in recorded]

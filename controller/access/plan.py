@@ -119,6 +119,7 @@ def plan_access(
     groups: Collection[Group] | None = None,
     *,
     overdue: Group | None = None,
+    check_first: bool = False,
 ) -> AccessPlan:
     """Plan the account's membership changes for `groups` and for the groups that include them.
 
@@ -126,11 +127,25 @@ def plan_access(
     or names in spec.groups. `overdue` is a group whose LldapGroup announced the removal of this
     account at least a minute ago. A dry run passes `overdue` without waiting, to preview that
     removal.
+
+    The plan also covers all other groups for which the account has an includeGroups grant, because
+    such a group may include one of `groups` under a former name. With `check_first`, those other
+    groups are left out if nothing has to change without them, so a plan that lacks them is always
+    empty. An LldapGroup checks its members in this way. Otherwise each of 20 groups that include a
+    person would decide all 20 groups, although each group has a reconcile of its own.
     """
     account = view.account(user)
-    scope = _with_including_groups(
-        view, account, _groups_of(view, account) if groups is None else groups
-    )
+    scope = _with_groups_above(view, _groups_of(view, account) if groups is None else groups)
+    granted = {r.group_id for r in account.record.all_grants() if r.source is Source.INCLUDE}
+    others = granted - {group.id for group in scope} if scope else set()
+    if check_first and others and not (plan := _plan(view, account, scope, overdue)):
+        return plan
+    return _plan(view, account, [*scope, *view.groups(others)], overdue)
+
+
+def _plan(
+    view: CacheView, account: Account, scope: Collection[Group], overdue: Group | None
+) -> AccessPlan:
     facts = gather_facts(view, account, scope, overdue)
     decisions = decide_all(facts, (group.id for group in scope))
     grants = dict(account.record.grants)
@@ -232,15 +247,9 @@ def _groups_of(view: CacheView, account: Account) -> list[Group]:
     return [*view.groups(account.group_ids | account.record.group_ids), *filter(None, named)]
 
 
-def _with_including_groups(
-    view: CacheView, account: Account, groups: Collection[Group]
-) -> Collection[Group]:
-    if not groups:
-        return ()
+def _with_groups_above(view: CacheView, groups: Collection[Group]) -> Collection[Group]:
     above = view.cache.groups_above(map(name_of, groups))
     including = filter(None, (view.mirror.group_by_name(lldap_name_of(each)) for each in above))
-    granted = (r.group_id for r in account.record.all_grants() if r.source is Source.INCLUDE)
     # `groups` is repeated at the end so that the caller's version of a group replaces the cached
     # version. A dry run passes a group with the name that the group is going to have.
-    found = (*groups, *including, *view.groups(granted), *groups)
-    return {each.id: each for each in found}.values()
+    return {each.id: each for each in (*groups, *including, *groups)}.values()

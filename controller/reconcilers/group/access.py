@@ -139,7 +139,7 @@ class GroupMembers:
                     owner or resource
                 ):
                     raise StaleObject
-                self.members.converge(view, user.id, [group])
+                self.members.converge(view, user.id, [group], check_first=True)
         failures.raise_first()
 
     def changes(self, resource: Resource, group: Group) -> list[Change]:
@@ -165,9 +165,8 @@ class GroupMembers:
             users |= {u.id: u for u in sorted(found, key=name_of) if view.account(u).disabled}
         changes: list[Change] = []
         for user in users.values():
-            plan = plan_access(
-                view, user, [group], overdue=group if user.id in undeclared_members else None
-            )
+            overdue = group if user.id in undeclared_members else None
+            plan = plan_access(view, user, [group], overdue=overdue, check_first=True)
             changes += [*plan_leaves(plan), *plan_joins(plan)]
         try:
             _raise_if_includes_broken(view, resource, group)

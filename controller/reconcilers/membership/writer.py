@@ -149,18 +149,20 @@ class MembershipWriter:
         *,
         overdue: Group | None = None,
         reread: bool = False,
+        check_first: bool = False,
     ) -> None:
         """Add one account to groups and remove it from groups, as the objects require.
 
-        `plan_access` explains `groups` and `overdue`. If the caches show nothing to change, no
-        request is sent to lldap unless `reread` is set. This method takes the account's lock.
+        `plan_access` explains `groups`, `overdue` and `check_first`. If the caches show nothing to
+        change, no request is sent to lldap unless `reread` is set. This method takes the account's
+        lock.
         """
 
         def differs() -> bool:
             user = self.directory.mirror.user(user_id)
             if user is None:
                 return False
-            plan = plan_access(view, user, groups, overdue=overdue)
+            plan = plan_access(view, user, groups, overdue=overdue, check_first=check_first)
             self.set_timer(view, plan)
             return reread or bool(plan)
 
