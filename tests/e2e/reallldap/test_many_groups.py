@@ -11,6 +11,7 @@ from contextlib import ExitStack
 
 import pytest
 
+from controller.access.grants import parse_record
 from controller.api.names import GRANTS_ATTRIBUTE, RECONCILE_AT_ANNOTATION
 from tests.compat.released.commits import COMMITS, NO_HISTORY, unpack
 from tests.compat.upgrade.releases import PRODUCT
@@ -78,6 +79,27 @@ def fill_record(site):
         add_digest()
 
 
+def erase_authors(site, *names):
+    """Request a reconcile of ann, in which 0.12.3 erases the authors of the grants that it keeps.
+
+    Until that write, only the release's cache lacks the authors. A later release would still find
+    them in lldap, and would end the memberships at once.
+    """
+    group_ids = {id_of(site, name) for name in names}
+
+    def without_author():
+        grants = parse_record(tuple(record(site))).all_grants()
+        return {each.group_id for each in grants if each.author is None}
+
+    site.annotate("LldapUser", "ann", RECONCILE_AT_ANNOTATION, "erase")
+    wait_until(lambda: without_author() >= group_ids, "0.12.3 erases the authors", SECONDS)
+
+
+def id_of(site, name):
+    found = site.by_hand.ask("{groups {id displayName}}")["groups"]
+    return next(each["id"] for each in found if each["displayName"] == name)
+
+
 def give_grants(site, count):
     expected = set(group_names(count))
     for each in person_with_grants(count, site.home):
@@ -91,9 +113,7 @@ def disallow_two_groups(site):
     site.wait(GROUP, READERS, "BuiltIn", OWN_NAMESPACE)
     site.edit(GROUP, READERS, "BuiltIn", OWN_NAMESPACE, allowedNamespaces=[site.home])
     site.group("audit", includeGroups=["lldap_strict_readonly"], allowedNamespaces=[OWN_NAMESPACE])
-    found = site.by_hand.ask("{groups {id displayName}}")["groups"]
-    (readers,) = (each["id"] for each in found if each["displayName"] == "lldap_strict_readonly")
-    site.by_hand.add("ann", readers)
+    site.by_hand.add("ann", id_of(site, "lldap_strict_readonly"))
     wait_until(lambda: "audit" in groups(site), "ann is in audit", SECONDS)
     site.edit(GROUP, READERS, "BuiltIn", OWN_NAMESPACE, allowedNamespaces=[])
     site.annotate(GROUP, "app-001", "successor", "team-b/app-001")
@@ -127,6 +147,7 @@ def test_advice_for_the_upgrade_ends_memberships_that_0_12_3_kept(
         expected = give_grants(site, 60) - {"app-001"} | {"lldap_strict_readonly"}
         disallow_two_groups(site)
         wait_until(lambda: len(kept_members(installed_plane)) == 2, "0.12.3 keeps ann", SECONDS)
+        erase_authors(site, "app-001", "audit")
     wait_until(lambda: not digests(site), "the record is repaired", SECONDS)
     assert groups(site) == expected | {"app-001", "audit"}
     kept = kept_members(installed_plane)
