@@ -5,23 +5,29 @@ import time
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 
-from benchmarks import contestants, objects, settled
+import yaml
+
+from benchmarks import contestants, objects, release, settled
 from benchmarks.bare import MERGE_PATCH
 from benchmarks.bed import BenchmarkBed
 from benchmarks.contestants import Process, count_calls, cpu_seconds
 from benchmarks.floor import GROUPS
 from benchmarks.objects import Object, collection
+from benchmarks.photos import run_command
 from benchmarks.results import Run
 from benchmarks.seeding import seed_users
 from benchmarks.watch import Watch, ready
 from controller.reconcilers.group.exactmembers import PATIENCE_SECONDS
+from tests.support.including import ONE_TEAM, SHAPES
 
 EXACT_MEMBERS = "removals by exactMembers"
 REUSED_NAME = "a group's name is used again"
 WAITING = "background work while memberships wait"
 RESTART = "large restart"
+INCLUDING = "20 groups include everybody"
 
 TIMEOUT_SECONDS = 300.0
+INCLUDING_GROUPS = 20
 WAITERS = 25
 # Waiting memberships are created this far apart, which is less than the time for which urgent work
 # delays background work.
@@ -118,6 +124,44 @@ def _count_lists(bed: BenchmarkBed) -> dict[str, float]:
         "lists of memberships": lists,
         "lists of lldap": count_calls(contestants.metrics(bed), "directory"),
     }
+
+
+def including_groups(bed: BenchmarkBed, size: int) -> Iterator[Run]:
+    """Measure a restart, `plan` and one new person, if 20 groups include all `size` people."""
+    namespace = bed.namespace()
+    shape = SHAPES[ONE_TEAM]
+    with settle(bed, namespace, shape.manifests(size, INCLUDING_GROUPS), memberships=size):
+        _wait_for_member_counts(bed, namespace, size)
+    file = bed.folder / "newcomer.yaml"
+    for number, (contestant, tree) in enumerate(release.trees(release.NAME).items(), size):
+        newcomer = shape.person(number)
+        file.write_text(yaml.safe_dump(newcomer), encoding="utf-8")
+        arguments = ["plan", f"--namespace={namespace}", str(file)]
+        with contestants.operator(bed, namespace, "mixed", tree=tree) as process:
+            started, _ = settled.wait_until_settled(bed, process, number)
+            planned = run_command(bed, namespace, arguments, f"+ person-{number} ", tree)
+            began = process.sample()
+            bed.create(namespace, [newcomer])
+            _wait_for_member_counts(bed, namespace, number + 1)
+            joined = process.wait_until_idle(TIMEOUT_SECONDS)
+        values = {
+            "restart CPU s": started.cpu,
+            "plan CPU s": planned["CPU s"],
+            "join CPU s": joined.cpu - began.cpu,
+        }
+        yield Run(INCLUDING, contestant, size, values)
+
+
+def _wait_for_member_counts(bed: BenchmarkBed, namespace: str, count: int) -> None:
+    """Wait until the status of every LldapGroup has this number of members."""
+    deadline = time.monotonic() + TIMEOUT_SECONDS
+    with bed.api() as api:
+        while time.monotonic() < deadline:
+            groups = api.call("GET", collection(namespace, "LldapGroup"))["items"]
+            if {each.get("status", {}).get("memberCount") for each in groups} == {count}:
+                return
+            time.sleep(SAMPLE_SECONDS)
+    raise TimeoutError(f"not every group has {count} members")
 
 
 def waiting_memberships(bed: BenchmarkBed, size: int) -> Iterator[Run]:

@@ -155,6 +155,7 @@ def _costs(count: int) -> list[Contest]:
         _contest(throughput.DELETED_USERS, count, 3, "operator", release.NAME, "kopf"),
         _contest(throughput.WITH_GROUPS, count, 3, "operator", release.NAME),
         Contest({calls.SCENARIO: calls.count}, min(count, calls.USERS)),
+        Contest({growth.INCLUDING: growth.including_groups}, max(2, count * 3 // 10)),
     ]
 
 

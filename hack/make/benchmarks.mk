@@ -31,6 +31,9 @@ bench-validate: $(READY_TO_RUN) ## measure the speed of `validate` (takes a minu
 bench-plan: $(STAMP) ## compare the CPU time of `plan` for 1,000 new users with the last release, or with the checkout in AGAINST=
 	$(BIN)/python -m benchmarks.planning $(if $(AGAINST),--against $(AGAINST))
 
+bench-includes: $(STAMP) ## compare the CPU time of many groups that include the same people with 0.12.4, on the simulated servers
+	$(BIN)/python -m benchmarks.including
+
 bench-full: $(BENCH)/.set-up ## run every benchmark scenario, also with 10,000 and 50,000 objects (takes hours)
 	$(BENCH)/bin/python -m benchmarks full
 
