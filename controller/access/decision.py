@@ -233,7 +233,7 @@ def _is_refused(account: AccountFacts, group: GroupFacts, evaluation: Evaluation
     LldapMembership. The result is False for an includeGroups grant.
     """
     grant = evaluation.grant
-    if evaluation.state is GrantState.ENDED and grant and grant.source is not Source.INCLUDE:
+    if evaluation.state is GrantState.ENDED and grant and grant.is_direct:
         evaluation = _ask_group_owner(
             account, group, evaluation._replace(namespace=grant.namespace)
         )

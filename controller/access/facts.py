@@ -141,7 +141,7 @@ class GroupFacts:
 
     def granted_to(self, namespace: str) -> Grant | None:
         """Return a grant recorded for spec.groups or an LldapMembership in `namespace`, or None."""
-        direct = (each for each in self.grants if each.source is not Source.INCLUDE)
+        direct = (each for each in self.grants if each.is_direct)
         return next((each for each in direct if each.namespace == namespace), None)
 
     def replaceable_by(self, namespace: str) -> Grant | None:

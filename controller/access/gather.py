@@ -145,7 +145,7 @@ def _group_facts(
         taken = {each.key for each in foreign}
         implied = _implied_grants(view, account, group, grants)
         grants += [each for each in implied if each.author or each.key not in taken]
-    former = [r for r in grants if r.source is not Source.INCLUDE and group_key(r.name) != name]
+    former = [r for r in grants if r.is_direct and group_key(r.name) != name]
     names += [group_key(r.name) for r in former if _keeps_its_name(view, group, r)]
     looked_up = dict.fromkeys((*names, *(group_key(each.name) for each in former)))
     memberships = [m for each in looked_up for m in view.memberships(account.user.id, each)]
@@ -476,7 +476,7 @@ def _implied_grants(
         proofs += (each for each in generated if _was_generated(view, account, group, each))
     found: dict[object, Grant] = {}
     for each in proofs:
-        direct = (r for r in recorded if r.source is not Source.INCLUDE)
+        direct = (r for r in recorded if r.is_direct)
         like = next((r for r in direct if r.namespace == each.namespace), None)
         home = view.owner(group) if recorded else None
         grant = Grant(

@@ -109,6 +109,11 @@ class Grant:
         return self.source, self.group_id, self.namespace, self.by
 
     @property
+    def is_direct(self) -> bool:
+        """Whether the grant does not come from includeGroups."""
+        return self.source is not Source.INCLUDE
+
+    @property
     def has_membership(self) -> bool:
         """Whether this is the grant of an LldapMembership, and still has the digest of its name.
 
@@ -264,9 +269,8 @@ def _position(grant: Grant) -> tuple[int, bool, bool, bool]:
 
     Version 0.2 reads only the last grant of each group, so this order makes a rollback work.
     """
-    is_direct = grant.source is not Source.INCLUDE
     is_named = grant.source is Source.GROUPS
-    return grant.group_id, grant.has_membership, is_named, is_direct
+    return grant.group_id, grant.has_membership, is_named, grant.is_direct
 
 
 @functools.lru_cache(maxsize=4096)

@@ -125,7 +125,7 @@ def _is_open(view: CacheView, namespace: str, group: Group) -> bool:
 
 
 def _direct_grants(account: Account, group: Group) -> list[Grant]:
-    return [each for each in account.record.grants_for(group) if each.source is not Source.INCLUDE]
+    return [each for each in account.record.grants_for(group) if each.is_direct]
 
 
 def _was_granted(account: Account, group: Group, namespace: str) -> bool:

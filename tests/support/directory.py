@@ -145,9 +145,10 @@ class Directory:
             key = store.state.groups.keys[name.lower()]
             _set_mark(store.state.groups.row(key), owner_attr)
 
-    def set_attribute(self, user_id, name, value):
+    def set_attribute(self, user_id, name, *values):
+        insert = {name: list(values)}
         with self._bed.lldap.database() as store:
-            store.update(store.state.users, user_id, columns={}, remove=[], insert={name: [value]})
+            store.update(store.state.users, user_id, columns={}, remove=[], insert=insert)
 
     def edit(self, user_id, **columns):
         """Change an account's email address or display name, as lldap's web UI does."""

@@ -290,7 +290,7 @@ class ExportFilter:
         found: dict[str, set[str]] = defaultdict(set)
         for user, group, reason in self._grants():
             key = name_of(group)
-            if reason.source is not Source.INCLUDE:
+            if reason.is_direct:
                 is_replaced = user.id in moving_in and (user.id, key) not in omitted
                 # For a built-in group, add the namespace only if the grant already came from
                 # outside the LldapGroup's namespace (`shared`). An export must not open a

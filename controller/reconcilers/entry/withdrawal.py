@@ -95,7 +95,10 @@ def _outdated(ctx: Context, names: Iterable[str]) -> Iterable[tuple[str, Attribu
 def _matching(
     schema: AttributeSchema, texts: Iterable[str], others: Iterable[str]
 ) -> tuple[str, ...]:
-    """Return each value in `texts` that means the same as a value in `others`."""
+    """Return each value in `texts` that means the same as a value in `others`.
+
+    The result keeps the order and the spelling of `texts`.
+    """
     known = {form for each in others for form in _forms(schema, each)}
     return tuple(each for each in texts if not known.isdisjoint(_forms(schema, each)))
 

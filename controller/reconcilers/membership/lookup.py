@@ -3,7 +3,6 @@
 from controller.access.cacheview import CacheView
 from controller.access.gather import may_be_former_grant
 from controller.access.generated import digest, is_generated
-from controller.access.grants import Source
 from controller.access.plan import AccessPlan, plan_access
 from controller.access.specs import group_name_of, user_id_of
 from controller.access.verdict import Decision
@@ -29,7 +28,7 @@ def groups_of(view: CacheView, resource: Resource) -> list[Group]:
     user = view.mirror.user(user_id_of(resource))
     name = group_key(group_name_of(resource))
     recorded = view.records.read(user, view.owner(user)).all_grants() if user else ()
-    direct = (grant for grant in recorded if grant.source is not Source.INCLUDE)
+    direct = (grant for grant in recorded if grant.is_direct)
     ids = {grant.group_id for grant in direct if group_key(grant.name) == name}
     if named := view.mirror.group_by_name(name):
         ids.add(named.id)

@@ -198,9 +198,7 @@ def _granted_by_user(view: CacheView, resource: Resource) -> Edge | None:
     account = view.account(user)
     owner = account.active_owner
     edge = Edge.between(user, group)
-    grants = [
-        r for r in account.record.all_grants() if r.name == name and r.source is not Source.INCLUDE
-    ]
+    grants = [r for r in account.record.all_grants() if r.name == name and r.is_direct]
     is_settled = (
         owner is not None
         and is_owned_by(resource, owner)

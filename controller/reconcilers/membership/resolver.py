@@ -9,7 +9,6 @@ from typing import Any, overload
 from controller.access.admins import what_allowing_gives
 from controller.access.cacheview import CacheView
 from controller.access.generated import is_generated
-from controller.access.grants import Source
 from controller.access.privileges import raise_if_own_account
 from controller.access.specs import ALLOWED_NAMESPACES, allows
 from controller.api import DEFAULT_INSTANCE, LLDAP_GROUP, LLDAP_USER, Kind
@@ -204,7 +203,7 @@ def _renamed_group(view: CacheView, namespace: str, member: User, name: str) -> 
     """
     record = view.account(member).record
     for group in view.groups(view.mirror.groups_of(member.id)):
-        direct = (each for each in record.grants_for(group) if each.source is not Source.INCLUDE)
+        direct = (each for each in record.grants_for(group) if each.is_direct)
         granted_as = {group_key(each.name) for each in direct if each.namespace == namespace}
         if group_key(name) in granted_as - {name_of(group)} and not recycle_state(group):
             return group

@@ -31,15 +31,10 @@ def resync(bed):
     wait_out(bed)
 
 
-def set_record(bed, user, values):
-    with bed.lldap.database() as store:
-        insert = {GRANTS_ATTRIBUTE: values}
-        store.update(store.state.users, user, columns={}, remove=[], insert=insert)
-
-
 def forget_authors(bed, user):
     """Rewrite the account's record of grants in the older format, which names no authors."""
-    set_record(bed, user, reason_values(Directory(bed).user(user).attributes[GRANTS_ATTRIBUTE]))
+    values = reason_values(Directory(bed).user(user).attributes[GRANTS_ATTRIBUTE])
+    Directory(bed).set_attribute(user, GRANTS_ATTRIBUTE, *values)
 
 
 # --- other operators -------------------------------------------------------------------------

@@ -27,9 +27,7 @@ def resync(bed):
 
 
 def add_to_record(bed, *values):
-    insert = {GRANTS_ATTRIBUTE: [*record_of(bed), *values]}
-    with bed.lldap.database() as store:
-        store.update(store.state.users, "ann", columns={}, remove=[], insert=insert)
+    Directory(bed).set_attribute("ann", GRANTS_ATTRIBUTE, *record_of(bed), *values)
 
 
 def give_memberships(bed, count):
@@ -52,7 +50,7 @@ def give_inclusions(bed, count):
     resync(bed)
 
 
-def give_names(bed, count):
+def give_all_kinds_of_grants(bed, count):
     for each in person_with_grants(count, bed.home):
         apply_object(bed, each)
     bed.settle(rounds=count)
@@ -87,7 +85,7 @@ def test_mirror_keeps_long_value_of_operator_attribute_after_each_kind_of_read(a
 @with_many_grants
 def test_restart_and_resync_write_nothing_and_plan_works(setup, count):
     bed = bed_for(setup)
-    give_names(bed, count)
+    give_all_kinds_of_grants(bed, count)
     wait_out(bed)
     assert groups_of(bed, "ann") == set(group_names(count))
     assert max(map(len, record_of(bed))) > LARGE_VALUE
@@ -102,7 +100,7 @@ def test_restart_and_resync_write_nothing_and_plan_works(setup, count):
 @with_many_grants
 def test_member_leaves_when_included_built_in_group_stops_allowing_the_namespace(count):
     bed = Bed()
-    give_names(bed, count)
+    give_all_kinds_of_grants(bed, count)
     bed.merge("LldapGroup", READERS, {"spec": {"allowedNamespaces": ["team-a"]}}, "lldap-system")
     bed.group("audit", includeGroups=["lldap_strict_readonly"], allowedNamespaces=["lldap-system"])
     bed.settle()
@@ -118,7 +116,7 @@ def test_member_leaves_when_included_built_in_group_stops_allowing_the_namespace
 @with_many_grants
 def test_member_leaves_group_whose_successor_does_not_allow_the_namespace(count):
     bed = Bed()
-    give_names(bed, count)
+    give_all_kinds_of_grants(bed, count)
     bed.annotate("LldapGroup", "app-001", "successor", "team-b/app-001")
     bed.group("app-001", "team-b")
     bed.settle()
@@ -143,7 +141,7 @@ def test_deleted_membership_of_former_cluster_id_ends_once_that_id_is_listed(cou
     assert groups_of(bed, "ann") == set(group_names(count)) - {"app-001"}
 
 
-@pytest.mark.parametrize("give", [give_names, give_memberships, give_inclusions])
+@pytest.mark.parametrize("give", [give_all_kinds_of_grants, give_memberships, give_inclusions])
 def test_one_write_removes_digests_of_older_release_and_keeps_other_unknown_values(give):
     bed = Bed(allow_unmanaged_references=True)
     give(bed, 60)
