@@ -1,7 +1,8 @@
 """Checks the passwords in unencrypted Secret manifests, and finds accounts that share a password.
 
 A copied manifest that keeps the name of its Secret gives one person the password of another. That
-is only a warning, because some people share a password on purpose.
+is only a warning, because some people share a password on purpose. Correcting the copy ends the
+warning, but does not undo an apply. So each warning also advises new passwords.
 """
 
 import base64
@@ -22,7 +23,12 @@ from controller.harness import Resource
 from controller.ownership.entries import lldap_name_of
 from lldap.passwords import PasswordRejected, check_password, password_warnings
 
-OWN_SECRET: Final = "give each LldapUser a Secret of its own"  # noqa: S105 - a message
+_IF_APPLIED: Final = (
+    "If already applied, also give every account that has read this Secret a new password "
+    "(InitialOnly needs a reset)"
+)
+OWN_SECRET: Final = f"give each LldapUser a Secret of its own. {_IF_APPLIED}"
+RENAME_IN_COPY: Final = f"rename the Secret in the copy, also in passwordSecretRef. {_IF_APPLIED}"
 
 _READ_POLICIES: Final = (None, PasswordPolicy.MANAGE, PasswordPolicy.INITIAL_ONLY)
 _SOURCE_PATHS: Final = ("spec.passwordSecretRef.name", "spec.passwordSecretRef.key")
@@ -97,17 +103,19 @@ def is_known_reader(user: FileObject) -> bool:
 def find_shared_passwords(objects: Iterable[Resource]) -> Iterator[tuple[list[Resource], str]]:
     """Yield the LldapUsers and a message for each key of a Secret that several accounts read.
 
-    Only passwordPolicy Manage counts, because InitialOnly lets each person replace the password.
-    Two LldapUsers with one username, as during a move, are one account. No Secret is read.
+    A first password that only accounts with InitialOnly share does not count, because each person
+    can replace it. Two LldapUsers with one username, as during a move, are one account. No Secret
+    is read.
     """
     readers = defaultdict(list)
     for each in objects:
         is_account = each.kind == LLDAP_USER.kind and lldap_name_of(each) and not each.deleting
-        source = password_source(each) if is_account else None
-        if source and each.spec.get("passwordPolicy") != PasswordPolicy.INITIAL_ONLY:
+        if is_account and (source := password_source(each)):
             readers[source].append(each)
     for (name, key), users in sorted(readers.items()):
-        if len(accounts := sorted(set(map(lldap_name_of, users)))) > 1:
+        policies = {each.spec.get("passwordPolicy") for each in users}
+        is_managed = policies != {PasswordPolicy.INITIAL_ONLY}
+        if is_managed and len(accounts := sorted(set(map(lldap_name_of, users)))) > 1:
             found = f"{join_names(accounts)} read the same key {key} of Secret {name}"
             yield users, f"{found}, so they can log in as each other"
 
@@ -141,7 +149,7 @@ def _warn_of_replaced_secrets(loaded: Loaded, findings: ManifestFindings) -> Non
                     why = (
                         f"{first.file}:{first.line_of('metadata.name')} defines this Secret with "
                         "other contents, so the manifest that is applied last decides the password "
-                        f"of {readers.pop(name)}: rename or remove one"
+                        f"of {readers.pop(name)}: if one is a copy, {RENAME_IN_COPY}"
                     )
                     findings.warning(each, "metadata.name", why)
 

@@ -5,13 +5,14 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from typing import Final
 
-from controller.api import KINDS, LLDAP_USER, PasswordPolicy
+from controller.api import KINDS, LLDAP_USER
 from controller.api.commands import command_line
 from controller.api.reasons import Reason
 from controller.commands.appliers.applied import how_to_settle
 from controller.commands.checks.addresses import describe_reuse, find_former_holders
 from controller.commands.checks.secrets import (
     OWN_SECRET,
+    RENAME_IN_COPY,
     find_shared_passwords,
     is_known_reader,
     password_source,
@@ -35,7 +36,6 @@ from controller.configuration.settings import Settings
 from controller.harness import Resource
 from controller.kubernetes.resource import instance_of
 from controller.login.disabled import inherited_lock_out
-from controller.login.record import policy_of
 from controller.ownership.entries import lldap_name_of
 from controller.ownership.recyclestate import recycled_entries
 from controller.ownership.status import OwnershipStatus
@@ -172,9 +172,7 @@ def _replaced_passwords(loaded: Loaded, staging: Staging, plan: Plan) -> Iterato
     """
     users = [each for each in loaded.objects if each.resource.kind == LLDAP_USER.kind]
     files = {each.file for each in users}
-    # An LldapUser with InitialOnly does not count, because `_shared_passwords` is silent about it.
-    managed = (e.resource for e in users if policy_of(e.resource) == PasswordPolicy.MANAGE)
-    read = {source[0] for each in managed if (source := password_source(each))}
+    read = {source[0] for each in users if (source := password_source(each.resource))}
     strays = {
         key: e.file for key, e in loaded.secrets.items() if e.file in files and key not in read
     }
@@ -185,7 +183,7 @@ def _replaced_passwords(loaded: Loaded, staging: Staging, plan: Plan) -> Iterato
         if is_other and name in strays and lldap_name_of(user) in changed:
             yield (
                 f"Secret {name} in {strays.pop(name)} replaces the password of {user.kind} "
-                f"{user.key}, which is not in the files: if the file is a copy, rename the Secret"
+                f"{user.key}, which is not in the files: if the file is a copy, {RENAME_IN_COPY}"
             )
 
 

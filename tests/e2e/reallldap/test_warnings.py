@@ -9,7 +9,7 @@ import pytest
 
 from controller.ownership.recyclestate import format_time
 from tests.e2e.reallldap.admin import APPLY, Admin, admin_of_new_cluster, needs_lldap
-from tests.support.manifestfiles import group, membership, secret, user
+from tests.support.manifestfiles import group, membership, user
 from tests.support.manygroups import person_with_grants
 
 pytestmark = [needs_lldap, pytest.mark.slow, pytest.mark.envtest]
@@ -20,13 +20,6 @@ def admin(request, tmp_path_factory):
     with admin_of_new_cluster(tmp_path_factory.mktemp("admin")) as admin:
         request.param(admin)
         yield admin
-
-
-def person_with_password(name, secret_name):
-    password = secret(secret_name, stringData={"password": f"the password of {name}"})
-    password["metadata"]["namespace"] = "people"
-    reference = {"name": secret_name}
-    return password, user(name, "people", passwordPolicy="Manage", passwordSecretRef=reference)
 
 
 def test_membership_in_included_group_expires_without_a_warning(admin):
@@ -44,21 +37,6 @@ def test_membership_in_included_group_expires_without_a_warning(admin):
     admin.type(f"{APPLY} files.yaml")
     admin.wait_for_members("sales")
     admin.wait_for_members("everybody", "emma")
-
-
-def test_copied_file_gets_a_warning_until_each_person_has_a_secret(admin):
-    shared = "lea, max read the same key password of Secret people/lea-password"
-
-    def apply(name, secret_name):
-        admin.save(*person_with_password(name, secret_name))
-        planned = admin.plan()
-        admin.type(f"{APPLY} files.yaml")
-        admin.type(f"kubectl -n people wait --for=condition=Ready --timeout=60s lldapuser/{name}")
-        return planned, admin.doctor()
-
-    assert not any(shared in said for said in apply("lea", "lea-password"))
-    assert all(shared in said for said in apply("max", "lea-password"))
-    assert not any(shared in said for said in apply("max", "max-password"))
 
 
 def test_plan_works_beside_a_person_in_60_groups(admin):

@@ -3,6 +3,7 @@
 import base64
 
 import pytest
+import yaml
 
 from tests.controller.commands.staff import run_doctor, staffed_bed
 from tests.support.bed import Bed
@@ -12,6 +13,17 @@ from tests.support.planning import apply, plan, report
 HERS, HIS = "what only ann knows", "what only ben knows"
 SHARED = "ann, ben read the same key password of Secret "
 REPLACED = "defines this Secret with other contents"
+REPLACES = "replaces the password of LldapUser"
+NEW_PASSWORDS = (
+    ". If already applied, also give every account that has read this Secret a new password "
+    "(InitialOnly needs a reset)"
+)
+RENAME = f"a copy, rename the Secret in the copy, also in passwordSecretRef{NEW_PASSWORDS}"
+ADVICE = {
+    SHARED: f"give each LldapUser a Secret of its own{NEW_PASSWORDS}",
+    REPLACED: f"if one is {RENAME}",
+    REPLACES: f"if the file is {RENAME}",
+}
 
 
 def reader(name, source="ann", key=None, namespace=None, **spec):
@@ -31,7 +43,8 @@ def encoded(value):
 
 def warnings_in(lines):
     assert not any("only ann" in each or "only ben" in each for each in lines)
-    return [each for each in lines if "read the same key" in each or REPLACED in each]
+    phrases = "read the same key", REPLACED, REPLACES
+    return [each for each in lines if any(phrase in each for phrase in phrases)]
 
 
 ANN = [holding(HERS), reader("ann")]
@@ -48,6 +61,8 @@ def assert_warns(lines, expected):
     found = warnings_in(lines)
     assert len(found) == len(expected), lines
     assert all(any(text in each and "warning: " in each for each in found) for text in expected)
+    for phrase, advice in ADVICE.items():
+        assert all(each.endswith(advice) for each in found if phrase in each)
 
 
 @pytest.mark.parametrize(("copy", "expected"), COPIES.values(), ids=COPIES)
@@ -69,6 +84,8 @@ def test_plan_warns_of_copied_manifests_and_exits_as_for_any_change(copy, expect
     [
         ([reader("ann"), reader("ben", key="password", passwordPolicy="Manage")], SHARED),
         ([reader("ann"), reader("BEN", passwordPolicy=None)], SHARED),
+        ([reader("ann"), reader("ben", passwordPolicy="InitialOnly")], SHARED),
+        ([reader("ann", passwordPolicy="InitialOnly"), reader("ben")], SHARED),
         ([holding("ENC[AES256_GCM,data:a]", sops={}), reader("ann"), reader("ben")], SHARED),
         ([*ANN, encoded(HIS)], REPLACED),
         ([holding(HERS), holding(HIS), reader("ann", passwordPolicy="InitialOnly")], REPLACED),
@@ -81,7 +98,6 @@ def test_validate_warns_however_the_manifests_are_written(objects, expected):
 HARMLESS = {
     "a key each": [reader(name, key=name) for name in ("ann", "ben")],
     "first password": [reader(name, passwordPolicy="InitialOnly") for name in ("ann", "ben")],
-    "one managed": [reader("ann"), reader("ben", passwordPolicy="InitialOnly")],
     "ignored": [reader("ann"), reader("ben", passwordPolicy="Ignore")],
     "move": [reader("ann"), reader("ann-new", username="Ann", email="ann@example.org")],
     "two namespaces": [reader("ann"), reader("ben", namespace="other")],
@@ -149,31 +165,33 @@ def test_plan_warns_of_password_shared_with_live_user_only_if_the_files_have_a_s
         assert_warns(plan(bed, others)[1].splitlines(), [])
 
 
-@pytest.mark.parametrize(
-    ("objects", "warns"),
-    [
-        ([holding(HIS), reader("ben", "ben")], True),
-        ([holding(HERS), reader("ben", "ben")], False),
-        ([holding(HIS), reader("ben")], False),
-        ([holding(HIS), reader("ann"), user("cy")], False),
-        ([holding(HIS), group("g")], False),
-        ([holding(HIS), reader("ben", passwordPolicy="InitialOnly")], True),
-    ],
-    ids=[
-        "copy",
-        "same password",
-        "has the other warning",
-        "rotation",
-        "rotation without user",
-        "copy with InitialOnly",
-    ],
-)
-def test_plan_warns_if_secret_beside_one_user_replaces_password_of_live_user(objects, warns):
+BESIDE_LIVE_USER = {
+    "copy": ([holding(HIS), reader("ben", "ben")], [REPLACES]),
+    "same password": ([holding(HERS), reader("ben", "ben")], []),
+    "has the other warning": ([holding(HIS), reader("ben")], [SHARED]),
+    "InitialOnly": ([holding(HIS), reader("ben", passwordPolicy="InitialOnly")], [SHARED]),
+    "rotation": ([holding(HIS), reader("ann"), user("cy")], []),
+    "rotation without user": ([holding(HIS), group("g")], []),
+}
+
+
+@pytest.mark.parametrize(("objects", "expected"), BESIDE_LIVE_USER.values(), ids=BESIDE_LIVE_USER)
+def test_plan_warns_if_secret_beside_one_user_replaces_password_of_live_user(objects, expected):
     bed = Bed()
     apply(bed, ANN)
-    said = plan(bed, objects)[1]
-    assert (f"replaces the password of LldapUser {bed.home}/ann" in said) == warns
-    assert HIS not in said
+    assert_warns(plan(bed, objects)[1].splitlines(), expected)
+
+
+@pytest.mark.parametrize(("file", "expected"), [("secret.yaml", []), ("cy.yaml", [REPLACES])])
+def test_plan_takes_secret_in_a_file_of_its_own_for_a_rotation(tmp_path, file, expected):
+    bed = Bed()
+    apply(bed, ANN)
+    (tmp_path / "cy.yaml").write_text(yaml.safe_dump(user("cy")))
+    with (tmp_path / file).open("a") as stream:
+        yaml.safe_dump(holding(HIS), stream, explicit_start=True)
+    said = plan(bed, None, str(tmp_path), f"--namespace={bed.home}")[1]
+    assert "set the password" in said
+    assert_warns(said.splitlines(), expected)
 
 
 def test_plan_does_not_warn_of_password_shared_with_pruned_user():
@@ -185,10 +203,11 @@ def test_plan_does_not_warn_of_password_shared_with_pruned_user():
 
 def test_doctor_notes_shared_password_and_keeps_its_strict_exit_code():
     bed = staffed_bed()
-    apply(bed, [*ANN, reader("cy", passwordPolicy="InitialOnly")])
+    apply(bed, [holding(HERS), *(reader(e, passwordPolicy="InitialOnly") for e in ("ann", "ben"))])
     assert "shared passwords" not in run_doctor(bed)[1]
     apply(bed, [reader("ben")])
     code, said = run_doctor(bed, "--strict")
     assert code == 0, said
     assert f"note    shared passwords: {SHARED}{bed.home}/ann" in said
+    assert f"-> {ADVICE[SHARED]}\n" in said
     assert HERS not in said
