@@ -36,15 +36,16 @@ def find_former_holders(
     return found
 
 
-def describe_used_address(new: Resource, holder: str) -> str:
+def describe_used_address(new: Resource, holder: str, username: str) -> str:
     """Return the refusal of a new LldapUser whose address `holder`, a file or an account, uses.
 
-    The message names the person and the address, because it may be one of many lines about a list
-    of people.
+    `username` is the holder's. The message names the person and the address, because it may be one
+    of many lines about a list of people.
     """
     return (
         f"cannot create the user {new.spec['username']}: {holder} already uses "
-        f"{new.spec['email']}. Choose another address"
+        f"{new.spec['email']}. Choose another address. If this is {username} with a new "
+        f"username, disable {username} first, which frees the address"
     )
 
 

@@ -2,9 +2,10 @@
 
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator
-from typing import Any, NamedTuple
+from typing import Any, Final, NamedTuple
 
 from controller.api import LLDAP_USER
+from controller.api.commands import purge_command
 from controller.api.shared import parse_expiry
 from controller.api.specs import find_violations
 from controller.commands.create.manifests import (
@@ -16,12 +17,14 @@ from controller.commands.create.manifests import (
 from controller.commands.create.target import Target
 from controller.commands.reading.peoplelist import PeopleList, Person
 from controller.commands.refusals import ERROR, FAILED
-from controller.commands.terminal.text import join_names, quoted
+from controller.commands.terminal.text import join_names, name_or_placeholder, quoted
 from controller.commands.writing.manifest import Manifest
 from controller.commands.writing.report import Report
 from controller.harness import Resource
 from controller.kubernetes.cache import names_in
 from lldap.names import email_key, group_key, user_key
+
+_IN_BIN: Final = "are in the recycle bin"
 
 
 class _Surprise(NamedTuple):
@@ -55,7 +58,8 @@ def manifests_of_rows(
         manifest = named_manifest(LLDAP_USER, spec, target.namespace, target.live.instance)
         new = Resource(manifest.body)
         if target.taken.has_left(new):
-            skipped["are disabled, expired or in the recycle bin"].append(spec["username"])
+            is_deleted = target.taken.is_in_recycle_bin(new)
+            skipped[_IN_BIN if is_deleted else "are disabled or expired"].append(spec["username"])
         elif changes := _describe_changes(listed, person, new, target.taken.declared(new)):
             report.note(listed.at(line, changes))
         elif target.taken.has_person(new):
@@ -71,7 +75,8 @@ def manifests_of_rows(
                 report.say(f"warning: {listed.at(line, doubt)}")
     _note_surprises(new_people, report)
     for why, names in skipped.items():
-        report.note(f"these people are skipped, because they {why}: {join_names(names)}")
+        advice = f". {_how_to_import_anew(names, target.live.instance)}" if why == _IN_BIN else ""
+        report.note(f"these people are skipped, because they {why}: {join_names(names)}{advice}")
     if enabled := list(filter(target.taken.is_enabled, listed.inactive.values())):
         report.say(
             "warning: these people are not active in the list, but exist already and stay enabled: "
@@ -80,6 +85,14 @@ def manifests_of_rows(
     code = ERROR if listed.mistakes else FAILED if conflicts else 0
     listed.mistakes += conflicts
     return manifests, code
+
+
+def _how_to_import_anew(usernames: list[str], instance: str) -> str:
+    purge = purge_command(LLDAP_USER, name_or_placeholder(usernames), instance)
+    return (
+        "Take leavers off the list. To keep an account, apply its former file. To import a person "
+        f"anew, delete the account for good with {purge}, and repeat the import"
+    )
 
 
 def _note_surprises(people: list[Person], report: Report) -> None:

@@ -7,7 +7,7 @@ from datetime import datetime
 from controller.access.specs import has_disabled_address
 from controller.api import LLDAP_GROUP, LLDAP_USER
 from controller.api.address import describe_undeliverable
-from controller.api.commands import folder_command
+from controller.api.commands import FOLDER, account_command, folder_command
 from controller.commands.checks.addresses import (
     describe_reuse,
     describe_used_address,
@@ -76,9 +76,9 @@ class Taken:
         self._declared = {_person(each): each for each in reversed(users)}
         accounts = (each for each in live.entries if isinstance(each, User))
         self._former = find_former_holders(accounts, users, now)
-        self._enabled = {username for username, _ in self._declared}.union(
-            *self._addresses.values()
-        ).difference(*self._former.values())
+        self._leavers = set[str]().union(*self._former.values())
+        everybody = {username for username, _ in self._declared}.union(*self._addresses.values())
+        self._enabled = everybody - self._leavers
 
     def _former_holders(self, new: Resource) -> set[str]:
         """Return the usernames of the disabled or deleted people who had the object's address."""
@@ -87,6 +87,11 @@ class Taken:
     def has_left(self, new: Resource) -> bool:
         """Return whether this person exists, but is disabled, expired or in the recycle bin."""
         return _person(new)[0] in self._former_holders(new)
+
+    def is_in_recycle_bin(self, new: Resource) -> bool:
+        """Return whether the account or group with the object's name is in the recycle bin."""
+        entry = self._entries.get((new.kind, lldap_name_of(new)))
+        return entry is not None and recycle_state(entry) is not None
 
     def has_person(self, new: Resource) -> bool:
         """Return whether a file, an LldapUser or an account has this username and this address."""
@@ -126,6 +131,9 @@ class Taken:
         """
         name = lldap_name_of(new)
         same = self._existing.find(new.raw, new.namespace)
+        is_leaver = new.kind == LLDAP_USER.kind and name in self._leavers
+        if is_leaver and not self.is_in_recycle_bin(new):
+            yield self._describe_disabled(name, has_file=same is not None)
         paths = [self._files.get((new.kind, key)) for key in (new.key, f"/{new.name}")]
         for path in filter(None, [same and same.file.path, *paths]):
             yield f"{path} has that name already. Edit that file"
@@ -145,7 +153,16 @@ class Taken:
         if address := _person(new)[1]:
             for username, holder in self._addresses.get(address, {}).items():
                 if username not in self._former_holders(new):
-                    yield describe_used_address(new, holder)
+                    yield describe_used_address(new, holder, username)
+
+    def _describe_disabled(self, username: str, *, has_file: bool) -> str:
+        namespace, _, _ = self._objects.get((LLDAP_USER.kind, "", username), "").partition("/")
+        options = (*(("-n", namespace) if namespace else ()), *(FOLDER if has_file else ()))
+        enable = account_command("enable", username, options=options, instance=self._instance)
+        return (
+            f"{username} exists already, and is disabled or has expired. If that person comes "
+            f"back, run {enable}. Another person needs another username"
+        )
 
     def describe_doubts(self, new: Resource) -> Iterator[str]:
         """Yield a warning if the object's address belonged to a leaver, or cannot receive mail."""

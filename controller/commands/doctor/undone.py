@@ -9,6 +9,7 @@ from typing import NamedTuple
 
 from controller.access.lockout import seems_locked_out
 from controller.api import LLDAP_USER
+from controller.api.commands import command_line
 from controller.api.names import OWNER_ATTRIBUTE, RESET_PASSWORD_ANNOTATION, UndoneType
 from controller.api.shared import UNDONE_CHANGES, parse_expiry
 from controller.commands.doctor.findings import DoctorFindings
@@ -37,11 +38,6 @@ _ONE_RESTORE = datetime.timedelta(minutes=2)
 # Two operators that overwrite each other's owner attribute back off for up to one resync period.
 # Their conflict therefore counts as over only after this much time without an overwrite.
 _LONGEST_TRUCE = datetime.timedelta(minutes=30)
-# A restore that only loses newer accounts, groups and values looks the same as a person's edits.
-_MAY_BE_RESTORE = (
-    "if lldap's database was restored from an older backup at that time, nobody made these "
-    "changes, and nothing needs doing. This finding ends after seven days"
-)
 _LOCKED_OUT_AGAIN = UndoneType.ENABLED, ""
 _RETURNED = UndoneType.DELETED, "restored"
 _OWNER_CHANGED = UndoneType.EDITED, OWNER_ATTRIBUTE
@@ -118,13 +114,18 @@ def _report_change(
     resource = item.resource
     change, edit = describe_undone(resource, *item.change)
     found = f"{resource.kind} {resource.key}: {change} in lldap; {_describe_undoing(item)}"
+    # A restore that only loses newer accounts, groups and values looks like a person's edits.
+    may_be_restore = (
+        "if lldap's database was restored from an older backup at that time, nobody made these "
+        f"changes, but {_advise_on_former_groups(site)}. This finding ends after seven days"
+    )
     if is_settled or not edit or disabled_reason(resource, site.now):
-        findings.note("undone changes", found, _MAY_BE_RESTORE)
+        findings.note("undone changes", found, may_be_restore)
         return
     was_revoked = item.change[0] in {UndoneType.MEMBER_REMOVED, UndoneType.DELETED}
     is_grave = was_revoked or item.change == (UndoneType.EDITED, "email")
     report = findings.attention if is_grave else findings.note
-    report("undone changes", f"{found}; to make the change stay, {edit}", _MAY_BE_RESTORE)
+    report("undone changes", f"{found}; to make the change stay, {edit}", may_be_restore)
 
 
 def _report_restore(
@@ -155,9 +156,22 @@ def _report_restore(
     names |= {lldap_name_of(each.resource) for each in locked}
     if others := [each for each in repairs if lldap_name_of(each.resource) not in names]:
         lines.append(f"the operator has repaired these: {_list_claims(others)}")
+    report = findings.attention if fixes else findings.note
     for line in lines:
-        (findings.attention if fixes else findings.note)("lldap's database", line, "; ".join(fixes))
+        report("lldap's database", line, "; ".join([*fixes, _advise_on_former_groups(site)]))
     return returned
+
+
+def _advise_on_former_groups(site: Inventory) -> str:
+    """Return how to find the memberships that a restore has brought back.
+
+    The operator cannot end a membership for which the restored database has no grant, such as one
+    from before the account's adoption.
+    """
+    access = command_line("access", instance=site.settings.instance)
+    return (
+        f'people may be back in former groups: look for "added in lldap" in the output of {access}'
+    )
 
 
 def _has_lost_reset(user: User, owner: Resource) -> bool:

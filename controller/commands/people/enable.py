@@ -3,6 +3,7 @@
 import argparse
 from functools import partial
 
+from controller.access.specs import group_name_of, named_groups
 from controller.api import PasswordPolicy, webui
 from controller.api.names import GROUPS_READY, PasswordState
 from controller.api.passwordsecret import password_secret_ref
@@ -36,9 +37,10 @@ from controller.commands.terminal.output import complain, say
 from controller.commands.terminal.text import join_names, printable
 from controller.commands.writing.output import OutputError
 from controller.harness import Resource
+from controller.kubernetes.resource import has_expired, is_suspended
 from controller.login.status import LOST_GROUPS, PasswordStatus
-from controller.ownership.entries import lldap_name_of
-from lldap.names import user_key
+from controller.ownership.entries import is_reserved, lldap_name_of
+from lldap.names import group_key, user_key
 
 
 @reporting
@@ -65,6 +67,8 @@ def _enable(servers: Servers, users: Users, files: Files, name: str) -> None:
     was_deleted = reason_of(user) == Reason.DELETED_IN_LLDAP
     user = _unlock(users, user)
     lines = [f"{name} is enabled{', as a new account in lldap' if was_deleted else ''}."]
+    if returning := _returning_groups(servers, users, user):
+        lines.append(f"Its objects give it these groups again: {join_names(returning)}.")
     lines += _describe_groups(user)
     # A recreated account needs no warning, because lldap deleted the old account's refresh tokens.
     if not was_deleted:
@@ -152,6 +156,18 @@ def _is_enabled(user: Resource) -> bool:
             f"{lldap_name_of(user)} may have access again, but {describe_state(user)}"
         )
     return True
+
+
+def _returning_groups(servers: Servers, users: Users, user: Resource) -> list[str]:
+    """Return the groups in spec.groups and in the account's active LldapMemberships.
+
+    Groups such as lldap_admin come first, because a long list is cut off.
+    """
+    names = named_groups(user)
+    for each in users.explicit_memberships(user):
+        if not (each.deleting or is_suspended(each) or has_expired(each, servers.clock.now())):
+            names.setdefault(group_key(group_name_of(each)), group_name_of(each))
+    return sorted(names.values(), key=lambda name: (not is_reserved(name), name))
 
 
 def _describe_groups(user: Resource) -> list[str]:

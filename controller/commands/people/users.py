@@ -2,18 +2,24 @@
 
 import sys
 import threading
+from collections import defaultdict
 from collections.abc import Iterable, Iterator
+from contextlib import suppress
+from functools import cache
 from http import HTTPStatus
 from typing import Final
 
+from controller.access.generated import is_generated
+from controller.access.specs import user_id_of
 from controller.api import (
     DEFAULT_INSTANCE,
     DRY_RUN_ANNOTATION,
+    LLDAP_MEMBERSHIP,
     LLDAP_USER,
     PAUSED_ANNOTATION,
 )
 from controller.api.commands import account_command
-from controller.api.names import RECREATE_ANNOTATION
+from controller.api.names import RECREATE_ANNOTATION, USER_LABEL
 from controller.api.passwordsecret import SECRET_REFUSED
 from controller.api.reasons import Reason
 from controller.commands.cluster.connections import pages
@@ -30,7 +36,7 @@ from controller.kubernetes.client import GROUP_PATH, Kube
 from controller.kubernetes.resource import instance_of
 from controller.ownership.entries import lldap_name_of
 from controller.ownership.status import OwnershipStatus
-from informers import ListWatch, PatchType, StatusError, StatusKind
+from informers import ApiFailure, ListWatch, PatchType, StatusError, StatusKind
 from lldap import User
 from lldap.names import user_key
 
@@ -85,6 +91,7 @@ class Users:
         self._listed: list[Resource] | None = None
         self._by_username: dict[str, list[Resource]] = {}
         self._unknown_count = 0
+        self._memberships_in = cache(self._list_memberships)
 
     def all(self) -> list[Resource]:
         """List the LldapUsers in the namespace given by -n, or else in all namespaces.
@@ -184,6 +191,24 @@ class Users:
             if error.kind is not StatusKind.CONFLICT:
                 raise
         return None
+
+    def explicit_memberships(self, user: Resource) -> list[Resource]:
+        """Return the LldapMemberships that people have applied for this LldapUser's account.
+
+        The list is empty if the objects cannot be read, as with the help desk's ClusterRole.
+        """
+        found = self._memberships_in(user.namespace).get(lldap_name_of(user), [])
+        return [each for each in found if instance_of(each.raw) == instance_of(user.raw)]
+
+    def _list_memberships(self, namespace: str) -> dict[str, list[Resource]]:
+        by_username = defaultdict(list)
+        with suppress(ApiFailure):
+            # The selector leaves out most generated objects, of which there can be thousands.
+            listed = self._kube.iter_objects(LLDAP_MEMBERSHIP.kind, namespace, f"!{USER_LABEL}")
+            for each in map(Resource, listed):
+                if not is_generated(each):
+                    by_username[user_id_of(each)].append(each)
+        return by_username
 
     def read(self, user: Resource) -> Resource:
         """Read the current version of the LldapUser from the API server."""

@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 import yaml
 
+from tests.support.access import groups_of
 from tests.support.manifestfiles import validate
 from tests.support.oneadmin import GROUP, PAST_THE_DELAY, wait
 
@@ -42,7 +43,9 @@ def test_commands_warn_that_pending_deletion_destroys_password_and_memberships(
 @pytest.mark.parametrize("state", ["disabled", "disabled in the file", "retained", "in the bin"])
 def test_create_user_warns_when_reusing_email_of_disabled_or_deleted_user(cli_bed, state):
     refusal = "cannot create the user {}: accounts/people/users/{}.yaml already uses Bob@"
-    assert refusal.format("robert", "bob") in cli_bed.must(ROBERT, 1)
+    said = cli_bed.must(ROBERT, 1)
+    assert refusal.format("robert", "bob") in said
+    assert "If this is bob with a new username, disable bob first, which frees the address" in said
     bob = cli_bed.file("bob")
     if state != "in the bin":
         bob.write_text(bob.read_text().replace("Delete", "Retain\n  disabled: true"))
@@ -84,6 +87,33 @@ def test_enable_says_no_lost_group_is_recorded_after_account_was_deleted_in_llda
     cli_bed.web_ui.delete_user("bob")
     wait(cli_bed.bed, 100)
     assert "No lost group is on record" in cli_bed.must("enable bob")
+
+
+def test_enable_names_returning_groups_of_spec_and_active_memberships_with_admins_first(cli_bed):
+    bed = cli_bed.bed
+    for name in ("chess", "choir", "tennis"):
+        bed.group(name)
+    bed.membership("bob", "lldap_admin")
+    bed.membership("bob", "chess", expiresAt="2020-01-01")
+    bed.membership("bob", "choir")
+    bed.membership("carol", "tennis")
+    wait(bed)
+    cli_bed.must("disable bob --yes")
+    bed.annotate("LldapMembership", "bob-choir", "paused")
+    assert "give it these groups again: lldap_admin, family.\n" in cli_bed.must("enable bob")
+    wait(bed)
+    assert groups_of(bed, "bob") == {"lldap_admin", "family"}
+
+
+@pytest.mark.parametrize("address", ["bob@by-hand.example", "another@example.org"])
+@pytest.mark.parametrize("field", [{"disabled": True}, {"expiresAt": "2020-01-01"}], ids=str)
+def test_create_user_says_that_person_with_that_username_is_locked_out(cli_bed, field, address):
+    cli_bed.bed.merge("LldapUser", "bob", {"spec": field})
+    wait(cli_bed.bed)
+    said = cli_bed.must(f"create user bob --email {address} --output accounts", 1)
+    assert "bob exists already, and is disabled or has expired" in said
+    assert "`kubectl lldap enable bob -n people --output accounts`" in said
+    cli_bed.must("create group bob --output accounts")
 
 
 def test_doctor_stops_reporting_retained_account_after_former_owner_attribute_is_removed(cli_bed):

@@ -324,7 +324,7 @@ def test_doctor_names_restore_as_possible_cause_of_account_that_was_created_agai
     bed.lldap.restore(backup)
     wait(bed)
     assert re.search(
-        "sven: the account was deleted.*\n.*restored.*nothing needs doing", doctor(bed)
+        "sven: the account was deleted.*\n.*restored.*back in former groups", doctor(bed)
     )
 
 

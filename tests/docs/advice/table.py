@@ -94,6 +94,14 @@ RETAINED = [edit(deletionPolicy="Retain"), delete("bob"), remove_file]
 IN_BIN = [delete("bob"), wait(PAST_THE_DELAY)]
 HELD = [delete(*THREE), wait(PAST_THE_DELAY)]
 RESET_UNDONE = [back_up, RESET, restore]
+ADOPTED_AND_REMOVED_BEFORE_RESTORE = [
+    back_up,
+    run("adopt erin --output accounts"),
+    apply,
+    edit("erin", groups=[]),
+    DISABLE,  # doctor notices the restore by the lock-out that it undoes.
+    restore,
+]
 ASK_TO_ENABLE = run("enable bob --output accounts", 1)
 SYNC_IS_HIDDEN = [
     hand_to_flux,
@@ -262,6 +270,12 @@ REPAIRS = [
         "stays disabled", prints_password(), BOB, then=[apply], choice=1),
     Row("people/generatedpassword require_enabled enable", DISABLED_IN_FILE, output("password bob"),
         "is disabled", prints_password(), BOB, then=[apply]),
+    Row("create/taken _describe_disabled enable", DISABLED_IN_FILE,
+        output("create user bob --email bob@by-hand.example --output accounts"),
+        "is disabled", prints_password(), BOB, then=[apply]),
+    Row("create/taken _describe_disabled enable", [DISABLE, remove_file],
+        output("create user bob --email bob@by-hand.example --output accounts"),
+        "or has expired", is_ready(), BOB),
     Row("people/enable _enable enable", [*DISABLED_IN_FILE, run("enable bob")], last_output,
         "disables it again", prints_password(), then=[apply]),
     Row("people/enable _settle_file enable",
@@ -345,6 +359,9 @@ REPAIRS = [
         "user bob of", is_gone, BOB),
     Row("doctor/recyclebin check_recycle_bin purge", [delete("dave"), *IN_BIN], doctor,
         "bob of people/bob", is_gone, BOB, name="bob"),
+    Row("create/rows _how_to_import_anew purge",
+        [*IN_BIN, remove_file, write("people.csv", "bob,bob@by-hand.example")],
+        output("create user --from-csv people.csv"), "in the recycle bin", is_gone, BOB),
     Row("commands/purge _refusal purge", [*IN_BIN, settings(LLDAP_INSTANCE="b")],
         output("purge --user bob"), "nothing was deleted", is_gone, BOB),
     Row("ownership/returning other_person_error purge", [*IN_BIN, cluster("user", "bob")], status(),
@@ -420,6 +437,9 @@ READS = [
     Row("plan/planning _simulate deletions", [],
         output("plan --prune accounts/people/groups accounts/people/users/alice.yaml"),
         "held accounts", LISTS_HELD, first=HELD),
+    Row("doctor/undone _advise_on_former_groups access",
+        ADOPTED_AND_REMOVED_BEFORE_RESTORE, doctor,
+        "back in former groups", shows("erin +club +added in lldap")),
     Row("commands/purge run doctor", IN_BIN, output("purge --user bobby"),
         "not in the recycle bin", shows("recycle bin: user bob"), code=1),
     Row("people/accounts advise_without_object doctor", [rebuild(cluster="second")],

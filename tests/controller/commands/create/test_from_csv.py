@@ -116,7 +116,9 @@ def test_leavers_and_accounts_without_object_are_skipped_and_get_no_manifest(cli
     text = "".join(f"{name},{name}@BY-HAND.example\n" for name in ("bob", "carol", "dave", "Sam"))
     code, out, err = printed(cli_bed, text)
     assert (code, out) == (0, "")
-    assert "they are disabled, expired or in the recycle bin: bob, carol\n" in err
+    assert "they are disabled or expired: bob\n" in err
+    assert "they are in the recycle bin: carol. " in err
+    assert "for good with `kubectl lldap purge --user carol`, and repeat the import\n" in err
     assert "they exist already: dave, Sam\n" in err
     code, out, err = printed(cli_bed, "robert,bob@by-hand.example")
     assert (code, "<stdin>:1: the address of robert belonged to bob" in err) == (0, True)
