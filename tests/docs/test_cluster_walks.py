@@ -158,9 +158,7 @@ def test_each_installer_installs_the_defaults_on_which_the_index_example_works(r
     shown = "kubectl -n lldap-operator get deployments,configmaps -o jsonpath="
     assert run(reader, f"{shown}{{..spec.replicas}}/{{..LLDAP_ADOPTION}}") == "2/Never"
 
-    (example,) = blocks(DOCS / "index.md")
-    (reader.shell.folder / "finn.yaml").write_text(example.text)
-    run(reader, "kubectl apply --server-side -f finn.yaml")
+    reader.go(DOCS / "index.md")
     run(reader, "kubectl -n people wait --for=condition=Ready --timeout=60s lldapuser/finn")
     run(reader, "kubectl -n people wait --for=condition=GroupsReady --timeout=60s lldapuser/finn")
     assert reader.nodes.lldap.login("finn", "replace-this-password") == 200

@@ -1,6 +1,7 @@
 """Tests the manifests in docs/examples. The top-level files run with the shipped Roles."""
 
 import random
+import re
 from collections import Counter
 
 import pytest
@@ -12,7 +13,7 @@ from sandbox.apiserver.app import ApiServer
 from tests.docs.recoveries import StolenLoginPage
 from tests.support.bed import Bed
 from tests.support.directory import Directory
-from tests.support.docpages import DOCS
+from tests.support.docpages import DOCS, ROOT, blocks, pages
 from tests.support.examples import OPERATOR_NAMESPACE, applied_files
 from tests.support.kustomize import DEPLOY
 from tests.support.migration import apply_object
@@ -112,6 +113,23 @@ def test_no_two_examples_declare_the_same_object_account_or_group():
     assert [name for name, count in names.items() if count > 1] == []
 
 
+def test_no_file_has_a_person_or_application_beside_an_object_that_others_need():
+    """Readers copy such a file for the next person, and later delete all objects of one copy.
+
+    Two files are exempt, because each shows a whole directory instead of one account.
+    """
+    texts = {str(path.relative_to(FOLDER)): path.read_text() for path in FOLDER.rglob("*.yaml")}
+    for page in (*pages(), ROOT / "README.md"):
+        texts |= {f"{page.name}: {each.file or each.line}": each.text for each in blocks(page)}
+    mixed = {
+        name
+        for name, text in texts.items()
+        if re.search("^kind: Lldap(User|Membership)$", text, re.MULTILINE)
+        and re.search("^kind: Lldap(Group|AttributeSchema)$", text, re.MULTILINE)
+    }
+    assert mixed == {"attributes/attributes.yaml", "validate-and-plan.md: people.yaml"}
+
+
 def test_attributes_example_sets_custom_attributes_on_user_and_group(bed):
     for each in applied(bed, FOLDER / "attributes" / "attributes.yaml"):
         name = each["metadata"]["name"]
@@ -133,7 +151,8 @@ def test_posix_example_gives_account_the_attributes_for_linux_login(bed):
     bed.start(settings={"group_object_classes": ("posixGroup",)})
     bed.admin.post("/api/v1/namespaces", {"metadata": {"name": "people"}})
     bed.group("family", "people", attributes=[{"name": "gidnumber", "value": ["5000"]}])
-    for each in applied(bed, FOLDER / "posix" / "posix.yaml"):
+    files = (FOLDER / "posix" / name for name in ("posix.yaml", "mia.yaml"))
+    for each in [each for file in files for each in applied(bed, file)]:
         name = each["metadata"]["name"]
         assert bed.ready(each["kind"], name, "people") == ("True", "Verified"), name
     mia, family = Directory(bed).user("mia"), Directory(bed).group("family")

@@ -88,6 +88,7 @@ def test_example_manifests_cover_every_kind():
         "built-in-group.yaml",
         "first-password.yaml",
         "group.yaml",
+        "help-desk.yaml",
         "membership.yaml",
         "program.yaml",
         "user.yaml",

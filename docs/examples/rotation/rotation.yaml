@@ -3,7 +3,7 @@
 apiVersion: generators.external-secrets.io/v1alpha1
 kind: Password
 metadata:
-  name: lldap-login
+  name: grafana-lldap-login
   namespace: default
 spec:
   length: 32
@@ -29,7 +29,7 @@ spec:
         generatorRef:
           apiVersion: generators.external-secrets.io/v1alpha1
           kind: Password
-          name: lldap-login
+          name: grafana-lldap-login
 ---
 apiVersion: lldap-operator.lukidoescode.com/v1alpha1
 kind: LldapUser

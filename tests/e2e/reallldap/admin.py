@@ -37,6 +37,10 @@ class Admin:
         self.folder = reader.shell.folder
         self.program = IN_POD
 
+    @property
+    def has_plugin(self):
+        return self.program != IN_POD
+
     def install_as_in_readme(self):
         (self.folder / NO_PLUGIN).touch()
         follow_default_route(self.reader)
