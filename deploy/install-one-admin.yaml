@@ -2316,7 +2316,7 @@ spec:
     spec:
       containers:
       - name: operator
-        image: lldap-operator:0.12.4
+        image: lldap-operator:0.12.5
         imagePullPolicy: IfNotPresent
         args:
         - run

@@ -2300,7 +2300,7 @@ spec:
             app.kubernetes.io/name: lldap-operator
       containers:
       - name: operator
-        image: lldap-operator:0.12.4
+        image: lldap-operator:0.12.5
         imagePullPolicy: IfNotPresent
         args:
         - run
