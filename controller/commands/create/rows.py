@@ -90,8 +90,9 @@ def manifests_of_rows(
 def _how_to_import_anew(usernames: list[str], instance: str) -> str:
     purge = purge_command(LLDAP_USER, name_or_placeholder(usernames), instance)
     return (
-        "Take leavers off the list. To keep an account, apply its former file. To import a person "
-        f"anew, delete the account for good with {purge}, and repeat the import"
+        "If a person has left, take the row off the list. To keep the account, apply its former "
+        f"file. To import the person anew, delete the account for good with {purge}, and repeat "
+        "the import"
     )
 
 

@@ -131,9 +131,10 @@ class Taken:
         """
         name = lldap_name_of(new)
         same = self._existing.find(new.raw, new.namespace)
+        applied = self._objects.get((new.kind, "", name), "")
         is_leaver = new.kind == LLDAP_USER.kind and name in self._leavers
-        if is_leaver and not self.is_in_recycle_bin(new):
-            yield self._describe_disabled(name, has_file=same is not None)
+        if is_leaver and (same or applied) and not self.is_in_recycle_bin(new):
+            yield self._describe_disabled(name, applied.partition("/")[0], has_file=bool(same))
         paths = [self._files.get((new.kind, key)) for key in (new.key, f"/{new.name}")]
         for path in filter(None, [same and same.file.path, *paths]):
             yield f"{path} has that name already. Edit that file"
@@ -155,8 +156,8 @@ class Taken:
                 if username not in self._former_holders(new):
                     yield describe_used_address(new, holder, username)
 
-    def _describe_disabled(self, username: str, *, has_file: bool) -> str:
-        namespace, _, _ = self._objects.get((LLDAP_USER.kind, "", username), "").partition("/")
+    def _describe_disabled(self, username: str, namespace: str, *, has_file: bool) -> str:
+        """Return the refusal of a locked-out person's username. `namespace` is "" if unknown."""
         options = (*(("-n", namespace) if namespace else ()), *(FOLDER if has_file else ()))
         enable = account_command("enable", username, options=options, instance=self._instance)
         return (

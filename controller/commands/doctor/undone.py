@@ -117,7 +117,8 @@ def _report_change(
     # A restore that only loses newer accounts, groups and values looks like a person's edits.
     may_be_restore = (
         "if lldap's database was restored from an older backup at that time, nobody made these "
-        f"changes, but {_advise_on_former_groups(site)}. This finding ends after seven days"
+        f"changes. In that case, {_advise_on_former_groups(site)}. This finding ends after "
+        "seven days"
     )
     if is_settled or not edit or disabled_reason(resource, site.now):
         findings.note("undone changes", found, may_be_restore)
@@ -171,6 +172,7 @@ def _advise_on_former_groups(site: Inventory) -> str:
     access = command_line("access", instance=site.settings.instance)
     return (
         f'people may be back in former groups: look for "added in lldap" in the output of {access}'
+        ", and remove former members in the web UI"
     )
 
 

@@ -40,6 +40,7 @@ from controller.harness import Resource
 from controller.kubernetes.resource import has_expired, is_suspended
 from controller.login.status import LOST_GROUPS, PasswordStatus
 from controller.ownership.entries import is_reserved, lldap_name_of
+from informers import ApiFailure
 from lldap.names import group_key, user_key
 
 
@@ -67,8 +68,7 @@ def _enable(servers: Servers, users: Users, files: Files, name: str) -> None:
     was_deleted = reason_of(user) == Reason.DELETED_IN_LLDAP
     user = _unlock(users, user)
     lines = [f"{name} is enabled{', as a new account in lldap' if was_deleted else ''}."]
-    if returning := _returning_groups(servers, users, user):
-        lines.append(f"Its objects give it these groups again: {join_names(returning)}.")
+    lines += _describe_declared_groups(servers, users, user)
     lines += _describe_groups(user)
     # A recreated account needs no warning, because lldap deleted the old account's refresh tokens.
     if not was_deleted:
@@ -158,16 +158,23 @@ def _is_enabled(user: Resource) -> bool:
     return True
 
 
-def _returning_groups(servers: Servers, users: Users, user: Resource) -> list[str]:
-    """Return the groups in spec.groups and in the account's active LldapMemberships.
+def _describe_declared_groups(servers: Servers, users: Users, user: Resource) -> list[str]:
+    """Return lines that name the groups in spec.groups and in the account's LldapMemberships.
 
-    Groups such as lldap_admin come first, because a long list is cut off.
+    Groups such as lldap_admin come first, because a long list is cut off. The help desk's
+    ClusterRole does not allow reading LldapMemberships, and a further line then says so.
     """
     names = named_groups(user)
-    for each in users.explicit_memberships(user):
-        if not (each.deleting or is_suspended(each) or has_expired(each, servers.clock.now())):
-            names.setdefault(group_key(group_name_of(each)), group_name_of(each))
-    return sorted(names.values(), key=lambda name: (not is_reserved(name), name))
+    doubts = []
+    try:
+        for each in users.explicit_memberships(user):
+            if not (each.deleting or is_suspended(each) or has_expired(each, servers.clock.now())):
+                names.setdefault(group_key(group_name_of(each)), group_name_of(each))
+    except ApiFailure:
+        doubts = ["Its LldapMemberships cannot be read, and may ask for further groups."]
+    listed = join_names(sorted(names.values(), key=lambda name: (not is_reserved(name), name)))
+    found = f"Its spec.groups and LldapMemberships apply again, and ask for: {listed}."
+    return [found, *doubts] if names else doubts
 
 
 def _describe_groups(user: Resource) -> list[str]:

@@ -4,7 +4,6 @@ import sys
 import threading
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
-from contextlib import suppress
 from functools import cache
 from http import HTTPStatus
 from typing import Final
@@ -36,7 +35,7 @@ from controller.kubernetes.client import GROUP_PATH, Kube
 from controller.kubernetes.resource import instance_of
 from controller.ownership.entries import lldap_name_of
 from controller.ownership.status import OwnershipStatus
-from informers import ApiFailure, ListWatch, PatchType, StatusError, StatusKind
+from informers import ListWatch, PatchType, StatusError, StatusKind
 from lldap import User
 from lldap.names import user_key
 
@@ -193,21 +192,17 @@ class Users:
         return None
 
     def explicit_memberships(self, user: Resource) -> list[Resource]:
-        """Return the LldapMemberships that people have applied for this LldapUser's account.
-
-        The list is empty if the objects cannot be read, as with the help desk's ClusterRole.
-        """
+        """Return the LldapMemberships that people have applied for this LldapUser's account."""
         found = self._memberships_in(user.namespace).get(lldap_name_of(user), [])
         return [each for each in found if instance_of(each.raw) == instance_of(user.raw)]
 
     def _list_memberships(self, namespace: str) -> dict[str, list[Resource]]:
+        # The selector leaves out most generated objects, of which there can be thousands.
+        listed = self._kube.iter_objects(LLDAP_MEMBERSHIP.kind, namespace, f"!{USER_LABEL}")
         by_username = defaultdict(list)
-        with suppress(ApiFailure):
-            # The selector leaves out most generated objects, of which there can be thousands.
-            listed = self._kube.iter_objects(LLDAP_MEMBERSHIP.kind, namespace, f"!{USER_LABEL}")
-            for each in map(Resource, listed):
-                if not is_generated(each):
-                    by_username[user_id_of(each)].append(each)
+        for each in map(Resource, listed):
+            if not is_generated(each):
+                by_username[user_id_of(each)].append(each)
         return by_username
 
     def read(self, user: Resource) -> Resource:

@@ -100,7 +100,7 @@ def test_enable_names_returning_groups_of_spec_and_active_memberships_with_admin
     wait(bed)
     cli_bed.must("disable bob --yes")
     bed.annotate("LldapMembership", "bob-choir", "paused")
-    assert "give it these groups again: lldap_admin, family.\n" in cli_bed.must("enable bob")
+    assert "apply again, and ask for: lldap_admin, family.\n" in cli_bed.must("enable bob")
     wait(bed)
     assert groups_of(bed, "bob") == {"lldap_admin", "family"}
 
@@ -114,6 +114,15 @@ def test_create_user_says_that_person_with_that_username_is_locked_out(cli_bed, 
     assert "bob exists already, and is disabled or has expired" in said
     assert "`kubectl lldap enable bob -n people --output accounts`" in said
     cli_bed.must("create group bob --output accounts")
+
+
+def test_create_user_advises_adopt_for_disabled_account_that_has_no_object_and_no_file(cli_bed):
+    cli_bed.bed.merge("LldapUser", "bob", {"spec": {"disabled": True, "deletionPolicy": "Retain"}})
+    wait(cli_bed.bed)
+    cli_bed.file("bob").unlink()
+    cli_bed.delete("bob")
+    said = cli_bed.must("create user bob --email bob@by-hand.example --output accounts", 1)
+    assert "`kubectl lldap adopt bob --output accounts`" in said
 
 
 def test_doctor_stops_reporting_retained_account_after_former_owner_attribute_is_removed(cli_bed):

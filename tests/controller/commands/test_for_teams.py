@@ -97,6 +97,16 @@ def client_denied(bed, is_denied):
     return RestClient(transport, call_seconds=CALL_SECONDS)
 
 
+def test_enable_says_so_if_it_may_not_read_the_memberships_that_give_further_groups(bed):
+    bed.group("family")
+    bed.user("pia", groups=["family"], disabled=True)
+    bed.run(5)
+    help_desk = client_denied(bed, lambda path: "lldapmemberships" in path)
+    ran = run(bed, f"enable pia -n {bed.home}", rest=help_desk, meanwhile=bed.settle)
+    assert ran.code == 0, ran.said
+    assert "ask for: family.\nIts LldapMemberships cannot be read, and may ask for" in ran.said
+
+
 class TenantServers(BedServers):
     """Servers for a user who may read only team-a. `context` is the kubeconfig's namespace."""
 

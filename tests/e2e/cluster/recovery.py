@@ -237,7 +237,14 @@ class Drill:
         if not self._is_for_one_admin:
             self._add_cluster_id(self._restore(backup, page.print_cluster_id))
         self._restore(backup, page.install_operator)
-        names = ["engineering", "dana", "uma", "lee", "pat", *(["app"] if self._app_password else [])]
+        names = [
+            "engineering",
+            "dana",
+            "uma",
+            "lee",
+            "pat",
+            *(["app"] if self._app_password else []),
+        ]
         files = " ".join(f"-f {name}.yaml" for name in names)
         self._reader.type(f"kubectl apply --server-side {files}")
 
