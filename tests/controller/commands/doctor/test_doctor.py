@@ -27,6 +27,7 @@ from tests.support.bed import Bed
 from tests.support.certificates import Authority
 from tests.support.commandline import run_cli, run_on
 from tests.support.directory import Directory
+from tests.support.envtest import wait_until
 from tests.support.live import ADMIN_PASSWORD, LiveLldap
 from tests.support.planning import run_reading
 from tests.support.sandboxed import DEFINITIONS
@@ -149,6 +150,9 @@ def test_doctor_reports_all_lldap_crd_and_policy_faults_in_single_run(doctor_bed
         store.state.users.add_attribute(odd, store.state.groups)
         store.delete_group(3)
     doctor_bed.admin.delete(f"{DEFINITIONS}/{LLDAP_USER.crd_name}")
+    wait_until(
+        lambda: len(doctor_bed.admin.get(DEFINITIONS)["items"]) < len(KINDS), "the CRD is gone"
+    )
     live = doctor_bed.admin.get(GROUPS)
     properties = live["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"]
     del properties["spec"]["properties"]["displayName"]
