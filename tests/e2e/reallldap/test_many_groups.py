@@ -10,6 +10,7 @@ import subprocess
 from contextlib import ExitStack
 
 import pytest
+from prometheus_client.parser import text_string_to_metric_families
 
 from controller.access.grants import parse_record
 from controller.api.names import GRANTS_ATTRIBUTE, RECONCILE_AT_ANNOTATION
@@ -95,6 +96,13 @@ def erase_authors(site, *names):
     wait_until(lambda: without_author() >= group_ids, "0.12.3 erases the authors", SECONDS)
 
 
+def is_idle(site):
+    """Return whether the operator has no reconcile that is running or waiting for a worker."""
+    families = {each.name: each for each in text_string_to_metric_families(site.operator.scrape())}
+    gauges = ("workqueue_depth", "workqueue_unfinished_work_seconds")
+    return not any(each.value for name in gauges for each in families[name].samples)
+
+
 def id_of(site, name):
     found = site.by_hand.ask("{groups {id displayName}}")["groups"]
     return next(each["id"] for each in found if each["displayName"] == name)
@@ -115,6 +123,9 @@ def disallow_two_groups(site):
     site.group("audit", includeGroups=["lldap_strict_readonly"], allowedNamespaces=[OWN_NAMESPACE])
     site.by_hand.add("ann", id_of(site, "lldap_strict_readonly"))
     wait_until(lambda: "audit" in groups(site), "ann is in audit", SECONDS)
+    # Right after the join, 0.12.3 may read ann's record from lldap again. If the next edit arrives
+    # during that reconcile, the release sees the author of her grant, and does not keep her.
+    wait_until(lambda: is_idle(site), "the reconciles after the join have ended", SECONDS)
     site.edit(GROUP, READERS, "BuiltIn", OWN_NAMESPACE, allowedNamespaces=[])
     site.annotate(GROUP, "app-001", "successor", "team-b/app-001")
     site.group("app-001", "team-b")
