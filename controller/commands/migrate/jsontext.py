@@ -1,11 +1,10 @@
-"""Parses hand-written or generated JSON, and tolerates mistakes whose meaning is unambiguous.
+"""Parses a file with one or more JSON values, such as the files of lldap's bootstrap script.
 
-For example, it accepts comments, trailing commas, Markdown fences and Python's `True`, `False` and
-`None`, in most cases with a note. A syntax error that is not tolerated is reported, usually with
-its position and advice on how to fix it.
+A syntax error is reported with its position, and with advice on how to fix it.
 """
 
 import bisect
+import itertools
 import json
 import re
 from collections.abc import Iterator
@@ -14,21 +13,6 @@ from typing import Final
 from controller.configuration.values import decoded
 
 _NOT_BLANK: Final = re.compile(r"[^ \t\r\n]")
-_STRING: Final = r'"(?:\\[^\n]|[^"\\\n])*"'
-_ODD: Final = re.compile(
-    rf"{_STRING}|(?P<comment>//[^\n]*|#[^\n]*|/\*.*?\*/)|(?P<fence>```[^\n]*)"
-    r"|(?P<blank>[^\S \t\r\n]|[\u200b\u2060\ufeff])|(?P<word>\b(?i:true|false|null|none)\b)",
-    re.DOTALL,
-)
-_LAST_COMMA: Final = re.compile(rf"{_STRING}|(?P<comma>,)(?=\s*[}}\]])")
-_ODDITIES: Final = {
-    "comment": "a comment",
-    "fence": "a Markdown fence",
-    "blank": "an invisible character",
-    "word": "a capital letter in true, false or null",
-    "comma": "a comma after the last entry",
-}
-_WORDS: Final = {"true": "true", "false": "false", "null": "null", "none": "null"}
 
 # This maps the beginning of an error message of Python's JSON parser to advice for the user.
 _ADVICE: Final = {
@@ -41,6 +25,14 @@ _ADVICE: Final = {
     "Unterminated string": 'the text that begins here does not end on its line: write " at its end',
     "Invalid control character": "a text goes on over a line or has a tab: write \\n or \\t for it",
     "Invalid \\": "a backslash in a text must be doubled: write \\\\",
+}
+# Python's parser reports these mistakes only as an unexpected character. Each pattern is matched
+# against the text at the position of the error.
+_CAUSES: Final = {
+    r"//|/\*|#\s": "JSON has no comments: remove this one",
+    r"```": "a Markdown fence is no JSON: remove this line",
+    r"[^\S \t\r\n]|[\u200b\u2060\ufeff]": "an invisible character is here: remove it",
+    r",\s*[}\]]": "a comma follows the last entry: remove it",
 }
 # An error message may quote an unexpected character only if it is one of these punctuation marks.
 # Any other character could reveal part of a password.
@@ -64,7 +56,7 @@ def read_json(data: bytes) -> tuple[list[tuple[str, object]], list[str]]:
     """Parse a sequence of JSON values, as jq does, and flatten any top-level arrays.
 
     Return two lists. The first has a (position, value) pair for each value, with a position such as
-    "line 3". The second has notes about mistakes that were tolerated. Numbers are returned as
+    "line 3". The second has notes about duplicate keys. Numbers are returned as
     `Number` strings. Raises NotJson if the data cannot be parsed.
     """
     try:
@@ -72,15 +64,8 @@ def read_json(data: bytes) -> tuple[list[tuple[str, object]], list[str]]:
     except UnicodeDecodeError as error:
         line = data.count(b"\n", 0, error.start) + 1
         raise NotJson(f"line {line}: a letter is not UTF-8: save the file as UTF-8") from None
-    try:
-        return _values(text, [])
-    except NotJson:
-        return _values(*_mended(text))
-
-
-def _values(text: str, notes: list[str]) -> tuple[list[tuple[str, object]], list[str]]:
     reader = _Reader(text)
-    return list(reader.values()), notes + reader.notes
+    return list(reader.values()), reader.notes
 
 
 class _Reader:
@@ -94,7 +79,7 @@ class _Reader:
         self._decoder = json.JSONDecoder(
             parse_int=Number,
             parse_float=Number,
-            parse_constant=_constant,
+            parse_constant=self._constant,
             object_pairs_hook=self._object,
         )
 
@@ -137,12 +122,18 @@ class _Reader:
         return value, end
 
     def _problem(self, error: json.JSONDecodeError) -> NotJson:
+        # Before Python 3.13, the parser points behind a trailing comma instead of to it.
+        before = self._text[: error.pos].rstrip()
+        starts = [error.pos, len(before) - 1] if before.endswith(",") else [error.pos]
+        for start, (pattern, cause) in itertools.product(starts, _CAUSES.items()):
+            if re.match(pattern, self._text[start:]):
+                return NotJson(f"{self._place(start)}: {cause}")
         advice = next((text for begin, text in _ADVICE.items() if error.msg.startswith(begin)), "")
         position = error.pos
         if error.msg.startswith("Expecting ','"):
             # The parser points to the token after the missing comma, which may be on a later
             # line. Point to the end of the previous token instead.
-            position = len(self._text[:position].rstrip())
+            position = len(before)
         found = self._text[error.pos : error.pos + 1]
         what = f", not {found}" if found in _SHOWN else ""
         return NotJson(f"{self._place(position)}: {advice or error.msg}{what}")
@@ -161,35 +152,11 @@ class _Reader:
             self.notes.append(f"{place}: {', '.join(twice)} is there twice, the later counts")
         return found
 
+    def _constant(self, word: str) -> None:
+        """Convert `NaN` to None, and raise NotJson for `Infinity` and `-Infinity`.
 
-def _mended(text: str) -> tuple[str, list[str]]:
-    """Repair harmless deviations from JSON, and return the new text and notes about the repairs.
-
-    Comments, Markdown fences, invisible characters and trailing commas become spaces, so that line
-    and column numbers stay the same. Words such as `True` and `None` become JSON literals.
-    """
-    notes: dict[str, str] = {}
-
-    def replaced(found: re.Match[str]) -> str:
-        kind = found.lastgroup
-        old = found[0]
-        # A match without a named group is a quoted JSON string, which must stay unchanged.
-        if kind is None:
-            return old
-        new = _WORDS[old.lower()] if kind == "word" else re.sub(r"[^\n]", " ", old)
-        if new != old and kind not in notes:
-            line = found.string.count("\n", 0, found.start()) + 1
-            notes[kind] = f"line {line}: read in spite of {_ODDITIES[kind]}"
-        return new
-
-    text = _LAST_COMMA.sub(replaced, _ODD.sub(replaced, text))
-    return text, list(notes.values())
-
-
-def _constant(word: str) -> None:
-    """Convert `NaN` to None, and raise NotJson for `Infinity` and `-Infinity`.
-
-    pandas writes `NaN` for an empty cell, and jq reads it as null.
-    """
-    if word != "NaN":
-        raise NotJson(f"{word} is no number: correct it")
+        pandas writes `NaN` for an empty cell, and jq reads it as null.
+        """
+        if word != "NaN":
+            place = self._place(self._begin)
+            raise NotJson(f"{place}: {word} in the value that begins here is no number: correct it")

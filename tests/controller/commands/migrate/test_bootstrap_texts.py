@@ -44,12 +44,6 @@ def folder(tmp_path):
         (ANN.encode("utf-8-sig"), ""),
         (ANN.encode("utf-16"), ""),
         (ANN.replace(" ", "\r\n").replace("Ann,\r\n//\r\n#1\r\n,", "Ann, // #1 ,"), ""),
-        (f"```json\n{ANN}\n```\n", "line 1: read in spite of a Markdown fence"),
-        (ANN.replace('"displayName', '# her name\n"displayName'), "line 1: read in spite of a com"),
-        (f"/* people */ {ANN} // all", "line 1: read in spite of a comment"),
-        (ANN[:-1] + ",\n}", "line 1: read in spite of a comma after the last entry"),
-        (ANN.replace(": ", ":\u00a0"), "line 1: read in spite of an invisible character"),
-        (ANN[:-1] + ',\n"avatar": None}', "line 2: read in spite of a capital letter in true"),
         (ANN[:-1] + ', "firstName": NaN}', ""),
         (ANN.replace("displayName", "display_name"), '"display_name" is read as displayName'),
         (ANN.replace("displayName", "Display Name"), '"Display Name" is read as displayName'),
@@ -86,7 +80,15 @@ def test_import_accepts_unambiguous_json_variants_and_notes_each_repair(folder, 
         ('{"id": "HOME\\ann"}', "a backslash in a text must be doubled"),
         ('[{"id": "ann"},\n{"id": "bob"}', "line 1: the list that begins here has no end: write ]"),
         ('{"id": "J\xf6rg"}'.encode("latin-1"), "line 1: a letter is not UTF-8: save the file as"),
-        ('{"id": Infinity}', "Infinity is no number"),
+        ('\n{"id": Infinity}', "line 2: Infinity in the value that begins here is no number"),
+        (f"```json\n{ANN}\n```\n", "line 1: a Markdown fence is no JSON"),
+        ('{"id": "ann",\n # S3cr3t\n"email": "a"}', "line 2, column 2: JSON has no comments"),
+        ('{"id": "ann" // her name\n}', "line 1, column 14: JSON has no comments"),
+        (f"{ANN}\n/* more */", "line 2: JSON has no comments"),
+        ('{"id": "ann",\n}', "line 1, column 13: a comma follows the last entry"),
+        ('{"groups": ["a", ]}', "line 1, column 16: a comma follows the last entry"),
+        ('{"id":\u00a0"ann"}', "line 1, column 7: an invisible character is here"),
+        ('{"id": "ann",\n"avatar": None}', "line 2, column 11: a value must come here"),
         ('{"id": "\\ud800"}', "half of a surrogate pair is no text"),
         ("[" * 100_000, "the list that begins here has no end"),
         ('{"a":' * 100_000, "it is nested too deeply"),
@@ -97,6 +99,18 @@ def test_read_json_error_explains_syntax_problem_without_quoting_values(text, sa
         read_json(text.encode() if isinstance(text, str) else text)
     assert says in str(caught.value)
     assert "S3cr3t" not in str(caught.value)
+
+
+def test_import_reads_several_objects_from_one_file(folder):
+    folder.write("user-configs/people.json", f"{ANN}\n{ANN.replace('ann', 'bob')}")
+    run = folder.run()
+    assert [run.spec("LldapUser", name)["username"] for name in ("ann", "bob")] == ["ann", "bob"]
+
+
+def test_import_names_file_line_and_cause_of_a_comment(folder):
+    folder.write("user-configs/people.json", f"{ANN}\n// the others\n")
+    (line,) = folder.run().left_out
+    assert re.search(r"user-configs/people\.json.*line 2: JSON has no comments", line)
 
 
 # --- schemas ----------------------------------------------------------------------------------
