@@ -22,10 +22,8 @@ theme:
       scheme: slate
 extra_css: [style.css]
 hooks: [docs/hooks.py]
-# operations is a link to the folder run, because the alerts of 0.1.0 name their runbooks there.
 exclude_docs: |
   /hooks.py
-  /operations/
 plugins:
   - search
 markdown_extensions:
@@ -41,10 +39,9 @@ validation:
     absolute_links: warn
     unrecognized_links: warn
   omitted_files: warn
-# Runbooks are joined into one page. run/lldap.md is only a pointer, which released manifests name.
+# Runbooks are joined into one page.
 not_in_nav: |
   /run/runbooks/Lldap*.md
-  /run/lldap.md
 # The Guide describes one installation, and is all that most users need.
 nav:
   - Guide:
@@ -80,7 +77,6 @@ nav:
           - Backup and restore: run/backup.md
           - Maintenance of lldap: run/maintenance.md
           - Upgrade: run/upgrade.md
-          - Older versions and rollbacks: run/older-versions.md
           - Uninstall: run/uninstall.md
       - For one admin:
           - Start with your lldap: start.md

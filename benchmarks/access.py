@@ -13,7 +13,7 @@ from benchmarks.results import Run
 from controller.access.generated import new_generated
 from controller.access.grants import Author, Grant, GrantRecord, Source, format_record
 from controller.api.names import GRANTS_ATTRIBUTE
-from controller.kubernetes.resource import Resource
+from controller.harness import Resource
 
 SCENARIO = "`access`, three groups each"
 

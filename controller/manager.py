@@ -5,7 +5,7 @@ The threads and the shutdown are managed by `Runner`, which is not specific to l
 
 import logging
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from functools import partial
 
 from controller.api import KINDS
@@ -15,20 +15,10 @@ from controller.operator import SECRETS, Operator
 from controller.process.clock import Clock
 from controller.process.election import Election
 from controller.process.httpserver import Check, HTTPServer
-from controller.runtime.runner import STOP_SECONDS, Runner, Stop, check_listed
+from controller.runtime.runner import Runner, Stop, check_listed
 from controller.telemetry.events import EventRecorder
 from controller.watching.reflectors import run_reflectors
 from informers import Reflector, StatusError, StatusKind
-
-__all__ = [
-    "STOP_SECONDS",
-    "Checks",
-    "Manager",
-    "Process",
-    "Stop",
-    "lacks_crd_or_permission",
-    "not_to_be_had",
-]
 
 _LOG = logging.getLogger("controller.manager")
 
@@ -51,7 +41,7 @@ class Process:
     new requests. Calling either of them twice must be safe.
 
     `check_permissions` checks the operator's RBAC permissions, and returns the seconds until the
-    next check. `check_rights` is its name in releases 0.5.0 to 0.7.0, and has the same value.
+    next check.
     """
 
     cluster: ClusterId
@@ -63,16 +53,6 @@ class Process:
     close_lldap: Callable[[], None]
     close_api: Callable[[], None]
     check_permissions: Callable[[], float] | None = None
-    check_rights: Callable[[], float] | None = None
-    _check: Callable[[], float] | None = field(default=None, repr=False, compare=False)
-
-    def __post_init__(self) -> None:
-        # `dataclasses.replace` passes both names, of which the caller may have changed either.
-        # `_check` holds their previous value, and thereby shows which one was changed.
-        is_unchanged = self.check_permissions is self._check
-        check = self.check_rights if is_unchanged else self.check_permissions
-        for name in ("check_permissions", "check_rights", "_check"):
-            object.__setattr__(self, name, check)
 
 
 class Manager:
@@ -213,7 +193,3 @@ def lacks_crd_or_permission(reflector: Reflector) -> bool:
     """
     error = reflector.last_error
     return isinstance(error, StatusError) and error.kind in _NOT_TO_BE_HAD
-
-
-# Releases 0.5.0 to 0.7.0 export the function under this name.
-not_to_be_had = lacks_crd_or_permission

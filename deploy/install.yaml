@@ -2238,15 +2238,6 @@ metadata:
     app.kubernetes.io/part-of: lldap-operator
 data:
   LLDAP_ADOPTION: IfUnprivileged
-  #
-  # Without these safeguards, a deletion is immediate and final. docs/run/production.md adds them to
-  # your ConfigMap lldap-operator-settings, whose values win over all values here.
-  # LLDAP_RECYCLE_BIN_SECONDS: "7d"
-  # LLDAP_DELETION_DELAY_SECONDS: "5m"
-  # LLDAP_MASS_DELETION_THRESHOLD: "3"
-  # LLDAP_RECREATE_DELETED_ACCOUNTS: "false"
-  # LLDAP_CLUSTER_ID: "home"
-  #
   LLDAP_URL: http://lldap.lldap.svc:17170
   LLDAP_ADMIN_USERNAME: admin
   LLDAP_INSTANCE: default

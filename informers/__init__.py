@@ -46,7 +46,7 @@ from informers.objects import (
 )
 from informers.reflector import Clock, InformerMetrics, Reflector, ReflectorTarget
 from informers.rest import PatchType, RestClient, RestMetrics
-from informers.store import Indexer, IndexFunc, Lister, Store
+from informers.store import IndexFunc, Lister, Store
 from informers.transport import BeforeSend, RawResponse, RawStream, Transport
 
 __all__ = [
@@ -61,7 +61,6 @@ __all__ = [
     "GarbledStream",
     "Handler",
     "IndexFunc",
-    "Indexer",
     "InformerMetrics",
     "ListPage",
     "ListWatch",

@@ -14,14 +14,14 @@ ConnectionFailed and DeadlineExceeded have a `sent` attribute. If it is False, t
 have taken effect. If it is True, the server may have executed the request.
 """
 
-import datetime
-import email.utils
 import enum
 import re
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from typing import Any, Final, NamedTuple
 
 import orjson
+from urllib3 import Retry
+from urllib3.exceptions import InvalidHeader
 
 from informers.objects import Object
 
@@ -282,14 +282,8 @@ def describe_interception(response: str) -> str:
     )
 
 
-def status_error(
-    code: int, headers: Mapping[str, str], body: bytes, now: Callable[[], datetime.datetime]
-) -> StatusError:
-    """Build the StatusError for an HTTP error response, whether or not its body is a Status.
-
-    `now` returns the wall-clock time. It is used only if the Retry-After header is a date and the
-    response has no valid Date header.
-    """
+def status_error(code: int, headers: Mapping[str, str], body: bytes) -> StatusError:
+    """Build the StatusError for an HTTP error response, whether or not its body is a Status."""
     status = _status_in(body)
     if status is None:
         error = StatusError(code, "", body[:SHOWN_MESSAGE].decode("utf-8", "replace").strip())
@@ -297,7 +291,7 @@ def status_error(
     else:
         error = status_error_of(status)
         error.code = code
-    asked = _retry_after(headers, now)
+    asked = _retry_after(headers.get("Retry-After", ""))
     if asked is not None:
         error.retry_after = asked
     return error
@@ -334,26 +328,9 @@ def _text(value: object) -> str:
     return value if isinstance(value, str) else ""
 
 
-def _retry_after(headers: Mapping[str, str], now: Callable[[], datetime.datetime]) -> float | None:
-    """Return the delay in seconds from the Retry-After header, or None if it is absent or invalid.
-
-    The header holds either a number of seconds or an HTTP date (RFC 9110, 10.2.3).
-    """
-    value = (headers.get("Retry-After") or "").strip()
-    if value.isascii() and value.isdigit():
-        return float(value[:9])
-    until = _http_date(value)
-    if until is None:
-        return None
-    # Measure from the response's Date header if there is one, because the server's clock may differ
-    # from the local clock.
-    since = _http_date(headers.get("Date") or "") or now()
-    return max(0.0, (until - since).total_seconds())
-
-
-def _http_date(text: str) -> datetime.datetime | None:
+def _retry_after(header: str) -> float | None:
+    """Return the seconds in a Retry-After header, which may be a date, or None if it is invalid."""
     try:
-        parsed = email.utils.parsedate_to_datetime(text)
-    except (ValueError, TypeError, OverflowError):
+        return float(Retry().parse_retry_after(header))
+    except (InvalidHeader, ValueError, OverflowError):
         return None
-    return parsed if parsed.tzinfo else parsed.replace(tzinfo=datetime.UTC)

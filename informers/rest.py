@@ -2,7 +2,6 @@
 
 import contextlib
 import copy
-import datetime
 import enum
 import math
 import time
@@ -62,11 +61,6 @@ class RestMetrics(Protocol):
         """
 
 
-def utc_now() -> datetime.datetime:
-    """Return the current wall-clock time in UTC."""
-    return datetime.datetime.now(datetime.UTC)
-
-
 class RestClient:
     """A thread-safe JSON client for the API server that does not retry failed requests.
 
@@ -89,20 +83,17 @@ class RestClient:
         fence: BeforeSend | None = None,
         host: str = "none",
         metrics: RestMetrics | None = None,
-        now: Callable[[], datetime.datetime] = utc_now,
         monotonic: Callable[[], float] = time.monotonic,
     ) -> None:
         """Create a client that sends its requests through `transport`.
 
-        `host` is only a label for metrics. `now` returns the wall-clock time, which may be needed
-        when a Retry-After header holds a date.
+        `host` is only a label for metrics.
         """
         self._transport = transport
         self._call_seconds = call_seconds
         self._fence = fence
         self._host = host
         self._metrics = metrics
-        self._now = now
         self._monotonic = monotonic
         # The time of the last response is kept in a list, so that this client and the copies that
         # `fenced` makes all share it.
@@ -258,7 +249,7 @@ class RestClient:
         raise self._refused(method, path, answer)
 
     def _refused(self, method: str, path: str, answer: RawResponse) -> ApiFailure:
-        error = status_error(answer.status, answer.headers, answer.body, self._now)
+        error = status_error(answer.status, answer.headers, answer.body)
         error.request = f"{method} {path}"
         return error
 

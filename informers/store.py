@@ -49,11 +49,6 @@ class Store:
         with self._lock:
             return [self._objects[key] for key in self._indexes[name].keys(value)]
 
-    def keys_by_index(self, name: str, value: str) -> builtins.list[str]:
-        """Return the keys of the objects that `by_index` returns."""
-        with self._lock:
-            return list(self._indexes[name].keys(value))
-
     def index_values(self, name: str) -> builtins.list[str]:
         """Return all values in index `name`. Raises KeyError for an unknown index."""
         with self._lock:
@@ -95,10 +90,6 @@ class Store:
     def _index(self, key: str, old: Object | None, new: Object | None) -> None:
         for index in self._indexes.values():
             index.move(key, old, new)
-
-
-Indexer = Store
-"""An alias for Store. In client-go, a store with indexes is called an Indexer."""
 
 
 class _Index:

@@ -147,10 +147,6 @@ class Client:
         """Read the ids and names of a user's groups. Raises NotFound if there is no such user."""
         return self.user_with_groups(user_id)[1]
 
-    def own_groups(self) -> dict[int, str]:
-        """Read the ids and names of the groups that the operator's own account is in."""
-        return self.user_groups(self._session.login().username)
-
     def own_group_uuids(self) -> dict[str, str]:
         """Read the groups of the operator's own account, as a map from group name to uuid."""
         own = self._session.login().username

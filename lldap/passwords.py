@@ -17,7 +17,6 @@ Passwords never appear in exceptions, reprs or logs. Timeouts come from the sess
 
 import base64
 import enum
-import itertools
 import unicodedata
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any, Protocol, TypeVar
@@ -140,17 +139,6 @@ class PasswordSession(AuthEndpoints, Logins, Protocol):
     """The methods of a `Session` that are needed to set and verify passwords."""
 
 
-def _required(name: str, value: _T | None, by_other_name: _T | None = None) -> _T:
-    """Return the value of a required argument, which may have been passed under an alias.
-
-    Such an argument defaults to None in the signature, so raise TypeError here if it is missing.
-    """
-    value = by_other_name if value is None else value
-    if value is None:
-        raise TypeError(f"the argument {name} is missing")
-    return value
-
-
 class PasswordExchange:
     """Sets and verifies passwords in the OPAQUE version that the caller chooses.
 
@@ -158,16 +146,9 @@ class PasswordExchange:
     Errors of the session propagate. It is thread-safe.
     """
 
-    def __init__(
-        self,
-        session: AuthEndpoints | None = None,
-        clients: Iterable[Client] | None = None,
-        *,
-        endpoints: AuthEndpoints | None = None,
-    ) -> None:
-        """Store `session` (alias `endpoints`) and one OPAQUE client for each version."""
-        self._session = _required("session", session, endpoints)
-        self._clients = {client.version: client for client in _required("clients", clients)}
+    def __init__(self, session: AuthEndpoints, clients: Iterable[Client]) -> None:
+        self._session = session
+        self._clients = {client.version: client for client in clients}
 
     def register(self, username: str, password: bytes, version: Version, kept: KeptKey) -> None:
         """Set the user's password in lldap, using this version of OPAQUE.
@@ -291,20 +272,11 @@ class ServerVersion:
     """
 
     def __init__(
-        self,
-        session: Logins | None = None,
-        credentials: OwnCredentials | None = None,
-        exchange: PasswordExchange | None = None,
-        *,
-        logins: Logins | None = None,
+        self, session: Logins, credentials: OwnCredentials, exchange: PasswordExchange
     ) -> None:
-        """Store the three required arguments. `logins` is an alias of `session`."""
-        self._session = _required("session", session, logins)
-        self._credentials = _required("credentials", credentials)
-        self._exchange = _required("exchange", exchange)
-        self._moments = itertools.count(1)
-        # The `moment` at which `found_after` last began a detection, and the version it found.
-        self._last_proof: tuple[int, Version] | None = None
+        self._session = session
+        self._credentials = credentials
+        self._exchange = exchange
         self._last_found: Version | None = None
         self._kept = KeptKey()
 
@@ -315,17 +287,6 @@ class ServerVersion:
     def likeliest_first(self) -> list[Version]:
         """Return all versions, beginning with the most recently detected version."""
         return sorted(Version, key=lambda each: each is not self._last_found)
-
-    def moment(self) -> int:
-        """Return the next value of a counter, which marks the present time for `found_after`."""
-        return next(self._moments)
-
-    def found_after(self, moment: int) -> Version:
-        """Return lldap's OPAQUE version as detected after `moment`, calling `find` if needed."""
-        proof = self._last_proof
-        if proof is None or proof[0] < moment:
-            proof = self._last_proof = (self.moment(), self.find())
-        return proof[1]
 
     def find(self) -> Version:
         """Detect lldap's OPAQUE version by verifying the operator's password with each version.

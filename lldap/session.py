@@ -24,7 +24,6 @@ from lldap.errors import (
     SecondFactorRequired,
     SessionsRemain,
 )
-from lldap.graphql import Request
 from lldap.intermediary import describe_interception
 from lldap.names import user_key
 from lldap.pacing import Pacer
@@ -66,13 +65,12 @@ class Login:
 
     generation: int
     username: str
-    time: float
     headers: Mapping[str, str] = field(repr=False)
 
     @classmethod
-    def of(cls, generation: int, username: str, time: float, token: object) -> "Login":
+    def of(cls, generation: int, username: str, token: object) -> "Login":
         """Create a `Login` from `token`. Raises BadAnswer if the token is missing or malformed."""
-        return cls(generation, username, time, _bearer_headers(token))
+        return cls(generation, username, _bearer_headers(token))
 
 
 class Metrics(Protocol):
@@ -173,12 +171,6 @@ class Session:
             return self._newest.generation if self._newest else 0
 
     @property
-    def login_time(self) -> float | None:
-        """The monotonic time of the newest login, or None before the first login."""
-        with self._lock:
-            return self._newest.time if self._newest else None
-
-    @property
     def login_seconds(self) -> float:
         """How long lldap took to answer the last login, without the wait for a turn."""
         return self._sender.login_seconds
@@ -238,26 +230,9 @@ class Session:
         return self._login_after(0)
 
     def graphql(
-        self,
-        document: Document | Request | None = None,
-        variables: Mapping[str, Any] | None = None,
-        asked: Asked | None = None,
-        *,
-        request: Request | None = None,
-        write: bool | None = None,
+        self, document: Document, variables: Mapping[str, Any], asked: Asked
     ) -> dict[str, Any]:
-        """Send a GraphQL request, and return the `data` of its response.
-
-        Call it either as `graphql(document, variables, asked)` or as `graphql(request, write=...)`.
-        """
-        request = document if isinstance(document, Request) else request
-        if request is not None and write is not None:
-            own = request.document
-            variables = request.variables
-            asked = request.asked
-            document = Document(own.name, own.text, write, own.read, own.max_bytes, own.min_seconds)
-        if not isinstance(document, Document) or variables is None or asked is None:
-            raise TypeError("graphql() takes document, variables and asked, or request and write")
+        """Send a GraphQL request, and return the `data` of its response."""
         body = document.body(variables)
         call = Call(
             asked, _GRAPHQL, body, document.max_bytes, document.is_write, document.min_seconds
@@ -423,8 +398,7 @@ class Session:
                     error.args = (_INTERCEPTED_LOGIN,)
                     self._note_refusal(credentials, error)
                 raise
-            now = self._clock.monotonic()
-            login = Login.of(self.generation + 1, credentials.username, now, token)
+            login = Login.of(self.generation + 1, credentials.username, token)
             self._verdict = _Verdict(credentials, is_accepted=True)
             return login
 

@@ -1,4 +1,4 @@
-"""Parses, formats and compares attribute values in the same way as lldap.
+"""Parses and compares attribute values in the same way as lldap.
 
 lldap normalizes the values that it stores. For example, the integer `+007` is read back as `7`, so
 comparing strings would report a difference that does not exist.
@@ -12,47 +12,20 @@ import binascii
 import datetime
 import re
 from collections.abc import Callable, Sequence
-from typing import NamedTuple, Self
+from typing import NamedTuple
 
 from lldap.errors import InvalidValue
 from lldap.models import AttributeSchema, AttributeType, Digest, short
 
-_FIRST_DAY = datetime.datetime.min.replace(tzinfo=datetime.UTC)
-_DAY = 86_400  # seconds
 
-
-class _Instant(NamedTuple):
-    second: datetime.datetime
-    nanoseconds: int
-
-
-class Instant(_Instant):
+class Instant(NamedTuple):
     """A time in UTC, as a whole `second` plus `nanoseconds`.
 
     A `nanoseconds` value of 10⁹ or more denotes the leap second that follows `second`.
     """
 
-    __slots__ = ()
-
-    def __new__(
-        cls,
-        second: datetime.datetime | int | None = None,
-        nanoseconds: int = 0,
-        *,
-        seconds: int | None = None,
-    ) -> Self:
-        """Create an instant from a datetime, or from an integer like the `seconds` property."""
-        second = seconds if second is None else second
-        if second is None:
-            raise TypeError("Instant() needs second or seconds")
-        if isinstance(second, int):
-            second = _FIRST_DAY + datetime.timedelta(seconds=second - _DAY)
-        return super().__new__(cls, second, nanoseconds)
-
-    @property
-    def seconds(self) -> int:
-        """The time in whole seconds: `date.toordinal()` times 86,400, plus the time of day."""
-        return (self.second - _FIRST_DAY) // datetime.timedelta(seconds=1) + _DAY
+    second: datetime.datetime
+    nanoseconds: int
 
 
 Scalar = str | int | Instant | bytes
@@ -87,12 +60,6 @@ def parse(schema: AttributeSchema, values: Sequence[str]) -> Value | None:
     except ValueError as error:
         reason = str(error)
     raise InvalidValue(schema.name, reason)
-
-
-def to_strings(schema: AttributeSchema, value: Value) -> tuple[str, ...]:
-    """Format a value as lldap returns it. `value` must come from `parse` with the same `schema`."""
-    print_one = _PRINTERS[schema.attribute_type]
-    return tuple([print_one(scalar) for scalar in value])
 
 
 def equal(
@@ -171,36 +138,9 @@ def _parse_photo(text: str) -> bytes:
     return photo
 
 
-def _print_date_time(instant: Instant) -> str:
-    leap, nanoseconds = divmod(instant.nanoseconds, _SECOND)
-    minute = instant.second.replace(tzinfo=None).isoformat(timespec="minutes")
-    return f"{minute}:{instant.second.second + leap:02}{_fraction(nanoseconds)}+00:00"
-
-
-def _fraction(nanoseconds: int) -> str:
-    """Format the fraction of a second with 3, 6 or 9 digits, or as "" if it is zero."""
-    if not nanoseconds:
-        return ""
-    digits = f"{nanoseconds:09}"
-    while digits.endswith("000"):
-        digits = digits[:-3]
-    return f".{digits}"
-
-
-def _print_photo(photo: bytes) -> str:
-    return base64.b64encode(photo).decode()
-
-
 _PARSERS: dict[AttributeType, Callable[[str], Scalar]] = {
     AttributeType.STRING: _parse_string,
     AttributeType.INTEGER: _parse_integer,
     AttributeType.DATE_TIME: _parse_date_time,
     AttributeType.JPEG_PHOTO: _parse_photo,
-}
-# Each function formats a value that the `_PARSERS` entry for the same type has returned.
-_PRINTERS: dict[AttributeType, Callable[..., str]] = {
-    AttributeType.STRING: str,
-    AttributeType.INTEGER: str,
-    AttributeType.DATE_TIME: _print_date_time,
-    AttributeType.JPEG_PHOTO: _print_photo,
 }

@@ -265,9 +265,9 @@ def format_record(record: GrantRecord, stored: Iterable[str] = ()) -> tuple[str,
 
 
 def _position(grant: Grant) -> tuple[int, bool, bool, bool]:
-    """Return a sort key that puts the grant that version 0.2 would have recorded last.
+    """Return a sort key that puts a group's includeGroups grants before its other grants.
 
-    Version 0.2 reads only the last grant of each group, so this order makes a rollback work.
+    `parse_grants` reads only the last grant of each group.
     """
     is_named = grant.source is Source.GROUPS
     return grant.group_id, grant.has_membership, is_named, grant.is_direct

@@ -69,8 +69,6 @@ BINDING_ENTRIES: Final = (
 
 # This lldap attribute names the Kubernetes object that owns an account or group.
 OWNER_ATTRIBUTE: Final = "kubernetes-owner"
-# The released name of OWNER_ATTRIBUTE, which `controller.api` exports for existing programs.
-MARK_ATTRIBUTE: Final = OWNER_ATTRIBUTE
 # This lldap attribute records why an account is in a group, such as because of an LldapMembership.
 GRANTS_ATTRIBUTE: Final = "kubernetes-grants"
 # This lldap attribute records the state of an account's password, but not the password itself.

@@ -92,12 +92,3 @@ def _run(arguments: argparse.Namespace) -> int:
         if servers and (place := locate_settings(servers.operator, str(error))):
             complain(with_context(place, flags))
         return MISTAKE
-
-
-def _parser() -> argparse.ArgumentParser:
-    """Return the parser with the flags of all commands.
-
-    Keep this function's name. A compatibility test calls it in each release, to verify that no
-    released flag has been removed.
-    """
-    return new_parser()

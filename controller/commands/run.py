@@ -35,7 +35,7 @@ from controller.configuration.config import (
 from controller.configuration.settings import Settings
 from controller.configuration.values import Address, read_hash_key
 from controller.kubernetes.cluster import ClusterId, connect
-from controller.manager import Checks, Manager, Process, Stop
+from controller.manager import Checks, Manager, Process
 from controller.operator import Dependencies, Operator
 from controller.process.clock import SystemClock
 from controller.process.election import (
@@ -47,6 +47,7 @@ from controller.process.election import (
     new_identity,
 )
 from controller.process.httpserver import CertificateFiles, HTTPServer, TokenGuard, probe
+from controller.runtime.runner import Stop
 from controller.telemetry.events import EventRecorder
 from controller.telemetry.log import configure
 from controller.telemetry.metrics import Metrics
@@ -149,7 +150,6 @@ class ProcessBuilder:
             call_seconds=self._config.call_seconds,
             host=self._api.host,
             metrics=self._metrics.rest,
-            now=self._clock.now,
             monotonic=self._clock.monotonic,
         )
 

@@ -63,7 +63,6 @@ class Servers:
         environ: Mapping[str, str],
         clock: Clock,
         progress: Progress | None = None,
-        detected: Mapping[str, str] | None = None,
     ) -> None:
         self.flags = flags
         self.environ = environ
@@ -71,7 +70,7 @@ class Servers:
         self.operator: OperatorDeployment | None = None
         self._found: Found | None = None
         self.before_lldap_write: Callable[[float], None] | None = None
-        self._detected = detect(environ, terminal=False) if detected is None else detected
+        self._detected = detect(environ, terminal=False)
         self._progress = progress
         self.reach: Reach = directly
         self._stack = ExitStack()
@@ -229,7 +228,6 @@ class Servers:
             RetryingTransport(self._api, self.clock),
             call_seconds=self.setting("call_seconds"),
             metrics=self._progress,
-            now=self.clock.now,
             monotonic=self.clock.monotonic,
         )
 

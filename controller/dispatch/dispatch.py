@@ -8,7 +8,7 @@ from typing import Generic, TypeVar
 from controller.api import LLDAP_GROUP, Kind
 from controller.dispatch.gate import Gate
 from controller.harness import DONE, Handler, Harness, NotLeader, Resource, Result, ready_of
-from controller.telemetry.log import about
+from controller.harness.events import about
 from controller.telemetry.redaction import password_scope
 from informers import ApiFailure, StatusError
 

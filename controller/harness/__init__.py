@@ -13,8 +13,7 @@ the account. The harness then sets Ready to True, and returns a `Result` that sa
 to requeue the object. If `converge` raises a `ReasonedError` instead, the harness normally sets
 Ready to False, records a Warning event, and looks up the retry in the taxonomy.
 
-Read `lifecycle.py` first. The modules `explain`, `handler`, `harness`, `reasons` and `reconciler`
-exist so that imports written for version 0.1.0 keep working.
+Read `lifecycle.py` first.
 """
 
 from controller.harness.client import ObjectClient

@@ -73,8 +73,7 @@ class RetainHandler(Protocol):
         """Stop managing the external state, without deleting it.
 
         This is called instead of `delete` under the policy Retain, and when the object moves to
-        another instance of the operator. If it raises, the finalizer stays. The harness also
-        accepts this method under its former name, `let_go`.
+        another instance of the operator. If it raises, the finalizer stays.
         """
 
 

@@ -306,5 +306,3 @@ def _deletion_policy(resource: Resource, handler: object) -> str:
 def _retain(resource: Resource, handler: object) -> None:
     if isinstance(handler, RetainHandler):
         handler.retain(resource)
-    elif hasattr(handler, "let_go"):
-        handler.let_go(resource)

@@ -1,7 +1,7 @@
 """Errors that carry the reason and the message for an object's Ready condition."""
 
 import math
-from typing import Final, Self
+from typing import Final
 
 UNTIL_WOKEN: Final = math.inf
 """A retry delay that schedules no retry, because another component will enqueue the object.
@@ -34,11 +34,6 @@ class ReasonedError(Exception):
         self.message = message
         self.requeue_transient = requeue_transient
         self.after = after
-
-    def looked_at_after(self, seconds: float) -> Self:
-        """Set this error's retry delay to `seconds`, overriding its reason's rule. Return self."""
-        self.after = seconds
-        return self
 
 
 def fail(reason: str, message: str, *, after: float | None = None) -> ReasonedError:

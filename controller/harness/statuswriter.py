@@ -7,21 +7,9 @@ changed, and is abandoned if the object's spec has changed since it was read.
 from collections.abc import Callable, Collection
 
 from controller.harness.client import ObjectClient
-from controller.harness.conditions import DEGRADED, PROGRESSING, READY, is_ready
 from controller.harness.finalizers import StaleObject, reread
 from controller.harness.resource import Object, Resource
 from informers import ApiFailure, StatusError, StatusKind
-
-__all__ = [
-    "NoStatusSubresource",
-    "OnStatusWrite",
-    "StatusWriter",
-    "is_ready",
-    "ours",
-    "status_update_best_effort",
-]
-
-_USUAL_TYPES = (READY, PROGRESSING, DEGRADED, "Reconciling", "Stalled")
 
 OnStatusWrite = Callable[[Resource, BaseException | None], None]
 
@@ -36,7 +24,7 @@ class NoStatusSubresource(ApiFailure):
         )
 
 
-def ours(status: Object, types: Collection[str] | None = _USUAL_TYPES) -> Object:
+def ours(status: Object, types: Collection[str] | None) -> Object:
     """Return the part of a status that this operator writes.
 
     That is all fields that are not None, and the conditions whose type is in `types`. If `types` is

@@ -14,5 +14,5 @@ For example, when a Secret changes, `Cache.users_of_secret` finds the LldapUsers
 in it. The informer cache keeps only the metadata of Secrets, so a reconcile that needs the new
 password reads it from the API server.
 
-Read `cache.py` first. `conditions.py` and `updates.py` only keep import paths of 0.1.0 working.
+Read `cache.py` first.
 """

@@ -3,10 +3,8 @@
 from controller.api import KINDS, Kind
 from controller.api.names import API_VERSION, CONDITION_TYPES, FIELD_MANAGER
 from controller.harness import Object
-from controller.harness.client import KEPT, ObjectClient, path_segment, require_object
-from informers import PatchType, RestClient, StatusError, StatusKind
-
-__all__ = ["GROUP_PATH", "KEPT", "Kube"]
+from controller.harness.client import ObjectClient, path_segment, require_object
+from informers import RestClient, StatusError, StatusKind
 
 GROUP_PATH = f"/apis/{API_VERSION}"
 
@@ -36,20 +34,6 @@ class Kube(ObjectClient):
     def create_secret(self, secret: Object) -> None:
         """Create a Secret. Raises StatusError if the name is taken."""
         self._rest.post(_secrets(secret["metadata"]["namespace"]), secret, query=self._query)
-
-    def update_secret(self, read: Object, *, data: Object, owners: list[Object]) -> None:
-        """Patch the data and owner references of the Secret `read`.
-
-        Raises StatusError if the Secret has changed on the API server since the caller read it.
-        """
-        metadata = read["metadata"]
-        same = {name: metadata[name] for name in ("uid", "resourceVersion")}
-        self._rest.patch(
-            f"{_secrets(metadata['namespace'])}/{path_segment(metadata['name'])}",
-            {"metadata": {**same, "ownerReferences": owners}, "data": data},
-            content_type=PatchType.MERGE,
-            field_manager=FIELD_MANAGER,
-        )
 
     def custom_resource_definition(self, kind: Kind) -> Object:
         """Read the metadata of a CRD, without its large schema."""

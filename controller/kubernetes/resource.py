@@ -10,23 +10,7 @@ from controller.api import (
 )
 from controller.api.names import DISABLED_BY
 from controller.api.shared import parse_expiry
-from controller.harness import Object, Resource, Service, is_on
-
-__all__ = [
-    "Object",
-    "Resource",
-    "Service",
-    "can_inherit",
-    "expiry_of",
-    "in_dry_run",
-    "instance_of",
-    "is_on",
-    "is_paused",
-    "is_suspended",
-    "reserves_name",
-    "service",
-    "service_of",
-]
+from controller.harness import Object, Resource, Service
 
 
 def in_dry_run(resource: Resource) -> bool:

@@ -31,8 +31,8 @@ class PasswordStatus:
     """The time of the last password change that lldap reported when the password was verified.
 
     If it is None while `hash` is set, the password must be verified once more. The field can also
-    be set without a verification, for example under InitialOnly. It then keeps older operator
-    releases, which do not read the password record, from setting a first password.
+    be set without a verification, for example under InitialOnly. It then shows that the account
+    has had its first password, even if the password record does not say so.
     """
     revoked_date = StatusField[str]("passwordRevokedDate")
     """The account's password date when this LldapUser confirmed a lock-out, or None.

@@ -25,10 +25,10 @@ owned it. Each value of `kubernetes-recycle-bin` is a keyword and its argument:
     retained-member 90aa…3c
     lost-group payroll
 
-A release ignores keywords that it does not know. So while a deletion is held for confirmation, its
-original times are stored in `held`, and `lock-out-at` and `delete-at` are set to the year 9999. An
-older release then does not destroy the password after a rollback. If the account has `expires-at`,
-`lock-out-at` is set to that time instead.
+A release ignores keywords that it does not know. While a deletion is held for confirmation, its
+original times are stored in `held`, and `lock-out-at` and `delete-at` are set to the year 9999, so
+that the entry never falls due. If the account has `expires-at`, `lock-out-at` is set to that time
+instead.
 
 The attribute is ignored unless `uid` matches the owner attribute. So an entry leaves the recycle
 bin when an older release, the command `release` or an lldap admin changes its owner.

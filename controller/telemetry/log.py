@@ -13,10 +13,7 @@ from typing import Any, Final, TextIO
 
 from controller.configuration.values import LogFormat, LogLevel
 from controller.harness.conditions import CONTROL_CHARACTERS, escape_controls
-from controller.harness.events import about
 from controller.telemetry.redaction import REDACTOR, redact_with_passwords
-
-__all__ = ["OWN_LOGGERS", "JsonFormatter", "TextFormatter", "about", "configure"]
 
 OWN_LOGGERS: Final = ("controller", "informers", "lldap", "workqueue")
 

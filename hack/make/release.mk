@@ -27,12 +27,7 @@ DIGEST = $$(cat build/publish/digest)
 # The URL from which the release notes tell users to download the files of dist/.
 DOWNLOADS = $(if $(GITHUB_REPOSITORY),$(GITHUB_SERVER_URL)/$(GITHUB_REPOSITORY)/releases/download/v$(VERSION),file://$(CURDIR)/dist)
 
-check-publish: check-target check-released ## check that REGISTRY= and TAG= are valid, and that tests/data/released records all new public names
-
-check-released: $(STAMP)
-	@$(BIN)/python -m tests.compat.released --check
-
-check-target:
+check-publish: ## check that REGISTRY= and TAG= are valid
 	@printf %s "$$REGISTRY" | grep -Eqx '([A-Za-z0-9-]+([.][A-Za-z0-9-]+)+|localhost|[A-Za-z0-9-]+:[0-9]+)(:[0-9]+)?(/[A-Za-z0-9][A-Za-z0-9._-]*)*/?' || { echo "REGISTRY must be HOST/PATH, such as registry.example.org/team, not \"$$REGISTRY\": see docs/publishing.md" >&2; exit 2; }
 	@test "$${TAG:-v$(VERSION)}" = "v$(VERSION)" || { echo "the tag $$TAG is not v$(VERSION), the version in controller/version.py" >&2; exit 2; }
 

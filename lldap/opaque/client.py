@@ -1,6 +1,6 @@
 """The interface for setting and verifying passwords that both OPAQUE versions implement."""
 
-from typing import Protocol, runtime_checkable
+from typing import Protocol
 
 from lldap.opaque.messages import Version
 from lldap.opaque.v07 import KeptKey
@@ -36,7 +36,6 @@ class Proof(Protocol):
         """
 
 
-@runtime_checkable
 class Client(Protocol):
     """The client side of one OPAQUE version. It is thread-safe.
 

@@ -21,15 +21,11 @@ class BodyError(Exception):
 
 
 class Response(NamedTuple):
-    """An HTTP response of the simulated lldap.
-
-    If `seconds_per_byte` is not zero, the HTTP server pauses that long after each byte of the body.
-    """
+    """An HTTP response of the simulated lldap."""
 
     status: int
     headers: Headers = ()
     body: bytes = b""
-    seconds_per_byte: float = 0.0
 
     @classmethod
     def of_json(cls, status: int, value: object) -> "Response":

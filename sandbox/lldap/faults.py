@@ -146,15 +146,3 @@ def garble(change: Callable[[bytes], bytes]) -> Hook:
         return response._replace(body=change(response.body))
 
     return hook
-
-
-def drip(seconds_per_byte: float) -> Hook:
-    """Return a hook that makes the server send the response body slowly, one byte at a time.
-
-    This affects only `LldapServer`, which uses a real socket. `InProcessTransport` ignores it.
-    """
-
-    def hook(call: Call, forward: Forward) -> Response:
-        return forward(call)._replace(seconds_per_byte=seconds_per_byte)
-
-    return hook

@@ -1,14 +1,13 @@
 """An HTTP server that makes the simulated lldap available on a loopback port."""
 
 import asyncio
-import contextlib
 import socket
 import struct
 
 from aiohttp import web
 from multidict import CIMultiDict
 
-from sandbox.lldap.exchange import Call, Response
+from sandbox.lldap.exchange import Call
 from sandbox.lldap.faults import ConnectionLostError
 from sandbox.lldap.server import Lldap
 from sandbox.loopback import LoopbackServer
@@ -39,21 +38,8 @@ class LldapServer(LoopbackServer):
             response = await asyncio.to_thread(self._lldap.send, call)
         except ConnectionLostError:
             return _reset(request)
-        if response.seconds_per_byte:
-            return await _drip(request, response)
         answered = CIMultiDict(response.headers)
         return web.Response(status=response.status, headers=answered, body=response.body)
-
-
-async def _drip(request: web.BaseRequest, response: Response) -> web.StreamResponse:
-    headers = CIMultiDict(response.headers)
-    dripping = web.StreamResponse(status=response.status, headers=headers)
-    await dripping.prepare(request)
-    with contextlib.suppress(ConnectionError):
-        for byte in response.body:
-            await dripping.write(bytes([byte]))
-            await asyncio.sleep(response.seconds_per_byte)
-    return dripping
 
 
 def _reset(request: web.BaseRequest) -> web.StreamResponse:

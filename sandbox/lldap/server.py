@@ -28,7 +28,6 @@ class Lldap:
 
     - `speaks` is the version of the OPAQUE password protocol that the server uses.
     - `whole_seconds` truncates dates to whole seconds, as lldap does on MariaDB.
-    - `prefix` is the URL path under which the server is served.
     - `stretch` is the key stretching function for OPAQUE 0.7. Clients must use the same function.
 
     Clients' requests arrive through `send`, which appends each request to `log` and then passes it
@@ -42,7 +41,6 @@ class Lldap:
         admin_password: str,
         speaks: Version = Version.V0_7,
         whole_seconds: bool = False,
-        prefix: str = "",
         rng: random.Random | None = None,
         stretch: KeyStretching | None = None,
     ) -> None:
@@ -51,7 +49,6 @@ class Lldap:
         self.log: list[Entry] = []
         self._admin_password = admin_password
         self._whole_seconds = whole_seconds
-        self._prefix = prefix
         self._rng = rng or random.SystemRandom()
         self._stretch = stretch or Argon2(permits=2)
         # This lock guards the database and the login sessions.
@@ -85,8 +82,8 @@ class Lldap:
 
     def _answer(self, call: Call) -> Response:
         path = call.path.partition("?")[0]
-        handler = self._routes.get((call.method, path.removeprefix(self._prefix)))
-        if handler is None or not path.startswith(self._prefix):
+        handler = self._routes.get((call.method, path))
+        if handler is None:
             return NOT_FOUND
         try:
             return handler(call)

@@ -250,7 +250,7 @@ def test_on_status_write_hook_receives_error_or_none_for_each_write(bed):
 )
 def test_cleanup_handler_runs_for_delete_and_retain_policies(policy, call):
     bed = SettingsBed(deleted=True)
-    bed.run(bed.handler(policy, retain=None, let_go=None, cleanup=None))
+    bed.run(bed.handler(policy, retain=None, cleanup=None))
     assert (bed.calls, bed.exists()) == ([call, "cleanup"], False)
 
 
@@ -264,7 +264,7 @@ def test_delete_handler_is_skipped_when_object_returns_retain_policy():
     assert (bed.calls, bed.exists()) == ([], False)
 
 
-@pytest.mark.parametrize("method", ["retain", "let_go", "cleanup", "migrate"])
+@pytest.mark.parametrize("method", ["retain", "cleanup", "migrate"])
 def test_error_during_retain_or_cleanup_keeps_finalizer(method):
     bed = SettingsBed(deleted=True)
     assert bed.run(bed.handler("Retain", **{method: NOT_YET})).requeue_after == 30

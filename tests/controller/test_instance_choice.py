@@ -5,15 +5,9 @@ import copy
 import pytest
 
 from controller.api import DRY_RUN_ANNOTATION, INSTANCE_LABEL, PAUSED_ANNOTATION
+from controller.harness import Resource, Service
 from controller.kubernetes.cache import metadata_only, stub_foreign
-from controller.kubernetes.resource import (
-    Resource,
-    Service,
-    can_inherit,
-    in_dry_run,
-    is_paused,
-    service,
-)
+from controller.kubernetes.resource import can_inherit, in_dry_run, is_paused, service
 
 
 def an_object(label, recorded=None):

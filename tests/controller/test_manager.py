@@ -13,9 +13,10 @@ from controller.configuration.config import ConfigError
 from controller.configuration.values import Address
 from controller.harness import fail
 from controller.kubernetes.cluster import ClusterId
-from controller.manager import Manager, Process, Stop
+from controller.manager import Manager, Process
 from controller.process.election import NoElection
 from controller.process.httpserver import HTTPServer, probe
+from controller.runtime.runner import Stop
 from controller.telemetry.events import EventRecorder
 from informers import RestClient
 from sandbox.lldap.exchange import Response

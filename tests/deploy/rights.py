@@ -4,7 +4,7 @@ from dataclasses import replace
 
 from controller.api import GROUP, OPERATE_VERB
 from controller.commands.cluster.permissions import Permission, needed
-from controller.commands.doctor import POLICIES
+from controller.commands.doctor.cluster import POLICIES
 from controller.configuration.config import load
 from tests.support.kustomize import identity, one
 

@@ -7,13 +7,13 @@ import yaml
 
 from controller.api import GROUP, KINDS
 from controller.configuration.config import load
-from controller.manager import STOP_SECONDS
+from controller.runtime.runner import STOP_SECONDS
 from controller.version import VERSION
 from tests.deploy.manifests import SECURE, operator_of, settings_of
 from tests.support.docpages import DOCS, blocks
 from tests.support.kustomize import DEPLOY, FOLDERS, build, identity, one, overlay
 
-OPERATORS = ["operator", "operator-namespaced", "second-instance", "all-in-one"]
+OPERATORS = ["operator", "operator-namespaced", "second-instance"]
 NAMESPACED = {"Role", "RoleBinding", "ServiceAccount", "Deployment", "Service"}
 
 
@@ -37,12 +37,6 @@ def test_each_deploy_folder_builds_without_duplicate_objects_or_secrets(folder):
     assert definitions == ({kind.crd_name for kind in KINDS} if folder == "crds" else set())
     homeless = {each["kind"] for each in manifests if "namespace" not in each["metadata"]}
     assert homeless & NAMESPACED == ({"RoleBinding"} if folder == "watched-namespace" else set())
-
-
-def test_all_in_one_consists_of_policies_user_roles_operator_and_lldap():
-    parts = ["policies", "user-roles", "operator", "lldap"]
-    expected = {identity(each) for part in parts for each in build(part)}
-    assert {identity(each) for each in build("all-in-one")} == expected
 
 
 def test_second_instance_folder_shares_no_object_with_operator_folder():

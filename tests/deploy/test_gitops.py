@@ -17,7 +17,7 @@ from tests.docs.sections import ONE_ADMIN_KUSTOMIZATION
 from tests.support.docpages import saved_file
 from tests.support.docsetups import ONE_ADMIN, reconciler_settings
 from tests.support.helm import render
-from tests.support.kustomize import DEPLOY, build, one, overlay
+from tests.support.kustomize import DEPLOY, FOLDERS, build, one, overlay
 
 FLUX = DEPLOY / "gitops" / "flux" / "kustomization-sample.yaml"
 
@@ -191,7 +191,7 @@ def test_flux_sample_retries_within_deletion_delay_and_does_not_force():
     assert not people["force"]
 
 
-@pytest.mark.parametrize("folder", ["all-in-one", "monitoring", "../docs/examples/gitops"])
+@pytest.mark.parametrize("folder", [*FOLDERS, "../docs/examples/gitops"])
 def test_manifests_containing_variable_syntax_disable_flux_substitution(folder):
     for each in build(folder):
         if "${" in json.dumps(each):
@@ -199,7 +199,9 @@ def test_manifests_containing_variable_syntax_disable_flux_substitution(folder):
             assert annotations.get("kustomize.toolkit.fluxcd.io/substitute") == "disabled"
 
 
-@pytest.mark.parametrize("folder", ["all-in-one", "second-instance", "../docs/examples/gitops"])
+@pytest.mark.parametrize(
+    "folder", ["operator", "lldap", "second-instance", "../docs/examples/gitops"]
+)
 def test_shipped_namespaces_are_annotated_against_pruning_by_argo_cd_and_flux(folder):
     protection = build("crds")[0]["metadata"]["annotations"].copy()
     del protection["helm.sh/resource-policy"]

@@ -20,21 +20,12 @@ pytestmark = pytest.mark.slow
 
 
 RAW = ROOT / "deploy/install-one-admin.yaml"
-RELEASED = yaml.safe_load((ROOT / "deploy/chart/values-one-admin.yaml").read_text())
 
 
-@pytest.mark.parametrize(
-    ("values", "folder"),
-    [
-        (RELEASED, "one-admin"),
-        ({"setup": "one-admin", "lldap": {"existingSecret": ""}}, "setups/one-admin"),
-    ],
-)
-def test_one_admin_chart_values_and_kustomize_overlay_render_equal_objects(
-    tmp_path, values, folder
-):
+def test_one_admin_chart_values_and_kustomize_overlay_render_equal_objects(tmp_path):
+    values = {"setup": "one-admin", "lldap": {"existingSecret": ""}}
     kustomization = {
-        "resources": ["DEPLOY/crds", f"DEPLOY/{folder}"],
+        "resources": ["DEPLOY/crds", "DEPLOY/setups/one-admin"],
         "components": ["DEPLOY/components/existing-namespace"],
     }
     assert comparable(render(**values)) == comparable(overlay(tmp_path, json.dumps(kustomization)))
@@ -85,14 +76,6 @@ def test_chart_rejects_cluster_id_that_is_overlong_or_contains_a_space():
     for wrong in ("a" * (MAX_CLUSTER + 1), "my home"):
         with pytest.raises(HelmError, match="clusterId"):
             render(clusterId=wrong)
-
-
-def test_one_admin_setup_adds_only_two_deletion_settings_to_released_overlay():
-    old, new = (settings_of(build(each)) for each in ("one-admin", "setups/one-admin"))
-    assert dict(new.items() ^ old.items()) == {
-        "LLDAP_MASS_DELETION_THRESHOLD": "3",
-        "LLDAP_RECREATE_DELETED_ACCOUNTS": "false",
-    }
 
 
 def test_explicit_chart_values_override_one_admin_setup_even_if_zero_or_false():

@@ -28,7 +28,7 @@ def test_plugin_names_missing_permission_until_all_three_roles_are_bound(tmp_pat
         new_cluster() as cluster,
         LldapServer(Lldap(SystemClock(), admin_password=ADMIN_PASSWORD)) as lldap,
     ):
-        cluster.apply("crds", "all-in-one", "plugin-role")
+        cluster.apply("crds", "policies", "user-roles", "operator", "lldap", "plugin-role")
         cluster.kubectl("create", "-f", "-", text=json.dumps({"apiVersion": "v1", **secret()}))
         config = yaml.safe_load(Path(cluster.write_kubeconfig(cluster.admin)).read_text())
         config["users"][0]["user"]["as"] = "ann"

@@ -1,14 +1,11 @@
 """Tests that the settings of the page "Before production" are the same with every installer."""
 
-import re
-
 import pytest
 import yaml
 
 from tests.deploy.manifests import settings_of
 from tests.docs.readme import PRODUCTION_SETTINGS, SAFEGUARDS
 from tests.docs.sections import OPTIONS
-from tests.support.cluster import documents
 from tests.support.docpages import blocks
 from tests.support.fastyaml import parse_manifests
 from tests.support.helm import render
@@ -18,16 +15,6 @@ PRINTED = SAFEGUARDS | {"LLDAP_ADOPTION": PRODUCTION_SETTINGS["LLDAP_ADOPTION"]}
 LITERALS, VALUES = (block.text for block in blocks(OPTIONS) if "RECYCLE_BIN" in block.text)
 KUSTOMIZATION, HELM_VALUES = (e.text for e in blocks(OPTIONS) if e.file and "ADOPTION" in e.text)
 MANIFEST = DEPLOY / "install.yaml"
-
-
-def test_commented_block_has_the_printed_safeguards_with_the_values_for_one_admin():
-    before = settings_of(documents(MANIFEST))
-    edited = re.sub(r'(?m)^  # (?=LLDAP_\w+: ")', "  ", MANIFEST.read_text())
-    after = settings_of(parse_manifests(edited))
-    added = dict(after.items() - before.items())
-    assert len(added) == 5
-    assert added.items() <= SAFEGUARDS.items()
-    assert added.items() <= settings_of(documents(DEPLOY / "install-one-admin.yaml")).items()
 
 
 def test_printed_literals_give_kustomize_the_settings_of_the_raw_manifest(tmp_path_factory):

@@ -35,17 +35,9 @@ def test_make_publish_rejects_malformed_registry_before_building(registry):
 
 @pytest.mark.parametrize("registry", ["localhost:5000", "127.0.0.1:5000/a/b", "example.org/Team/"])
 def test_publish_checks_accept_only_the_tag_of_the_current_version(registry):
-    assert make("check-target", f"REGISTRY={registry}", f"TAG=v{VERSION}").returncode == 0
+    assert make("check-publish", f"REGISTRY={registry}", f"TAG=v{VERSION}").returncode == 0
     ran = make("check-publish", f"REGISTRY={registry}", "TAG=v0.0.1")
     assert f"the tag v0.0.1 is not v{VERSION}" in ran.stderr
-
-
-def test_make_publish_builds_nothing_if_compatibility_check_fails(tmp_path):
-    python = tmp_path / "python"
-    python.write_text('#!/bin/sh\necho "$@"; exit 1\n')
-    python.chmod(0o755)
-    ran = make("publish", "REGISTRY=localhost:5000", f"BIN={tmp_path}", "--old-file=.venv/.set-up")
-    assert (ran.returncode, ran.stdout) == (2, "-m tests.compat.released --check\n")
 
 
 def test_install_steps_in_release_notes_match_the_manual():

@@ -92,9 +92,7 @@ def admitted(admin, namespace, pod):
     return admin.call("POST", f"/api/v1/namespaces/{namespace}/pods", pod, dryRun="All")
 
 
-@pytest.mark.parametrize(
-    "folder", ["operator", "operator-namespaced", "second-instance", "all-in-one"]
-)
+@pytest.mark.parametrize("folder", ["operator", "operator-namespaced", "second-instance"])
 def test_operator_pod_is_admitted_under_restricted_pod_security(admin, restricted, folder):
     deployment = next(
         each

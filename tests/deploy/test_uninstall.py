@@ -66,7 +66,7 @@ def test_uninstall_and_release_keep_lldap_data_and_leave_no_object_terminating(
             before = content(lldap)
             if operator == "stopped":
                 replica.stop()
-            for folder in ("crds", "all-in-one"):
+            for folder in ("crds", "policies", "user-roles", "operator", "lldap"):
                 kept = ("--ignore-not-found", "--wait=false")
                 cluster.kubectl("delete", *kept, "-k", str(DEPLOY / folder))
             # Give a running operator time to react. It must not delete anything in lldap.

@@ -7,7 +7,7 @@ import re
 
 import pytest
 
-from controller.commands.cli import _parser
+from controller.commands.parser import new_parser
 from controller.version import VERSION
 from tests.docs.inline import ELSEWHERE, FILLED, PLUGIN, commands, kubectl_commands
 from tests.support.bed import Bed
@@ -51,7 +51,7 @@ def test_inline_operator_and_plugin_commands_are_accepted_by_cli_parser(command)
     arguments = [FILLED.get(word, word) for word in command.removeprefix("kubectl ").split()[1:]]
     if len(arguments) == 1:
         arguments += NEEDED.get(arguments[0], [])
-    assert _parser().parse_args(arguments).command == arguments[0]
+    assert new_parser().parse_args(arguments).command == arguments[0]
 
 
 def test_inline_docker_run_command_passes_only_the_version_flag():

@@ -11,15 +11,19 @@ import threading
 from contextlib import ExitStack, suppress
 from dataclasses import fields
 from http.server import BaseHTTPRequestHandler, HTTPServer
+from inspect import signature
+from operator import attrgetter
+from types import SimpleNamespace
 
 import pytest
 import requests
 
+from controller import harness as h
 from controller.harness import HarnessConfig, NotLeader, ready_of
 from controller.runtime import Runtime
 from controller.runtime.runtime import VARIABLES
 from sandbox.controlplane import free_ports
-from tests.support.docpages import DOCS, ROOT, blocks
+from tests.support.docpages import DOCS, ROOT, blocks, prose
 from tests.support.envtest import APPLY, MERGE, admin_of, real_plane_of_its_own, wait_until
 
 PAGE = DOCS / "own-operator.md"
@@ -214,10 +218,9 @@ def test_page_lists_every_harness_setting_and_environment_variable():
     assert all(f"`{name.upper()}`" in PAGE.read_text() for name in VARIABLES)
 
 
-@pytest.mark.parametrize(("timeout", "error"), [(8, NotLeader), (12, NotLeader), (15, ValueError)])
-def test_check_lease_raises_value_error_if_timeout_can_never_fit_in_lease(
-    timeout, error, tmp_path, monkeypatch
-):
+@pytest.fixture
+def runtime(tmp_path, monkeypatch):
+    """Return a Runtime that is never run, and so sends no request."""
     kubeconfig = {
         "current-context": "a",
         "contexts": [{"name": "a", "context": {"cluster": "a", "user": "a"}}],
@@ -226,5 +229,68 @@ def test_check_lease_raises_value_error_if_timeout_can_never_fit_in_lease(
     }
     (tmp_path / "config").write_text(json.dumps(kubeconfig))
     monkeypatch.setenv("KUBECONFIG", str(tmp_path / "config"))
+    return Runtime("hook-operator", "example.org/v1", {"Hook": "hooks"})
+
+
+# The page writes these words as code, but they are neither exports nor attributes of this project.
+OTHER_WORDS = """
+    controller.py controller Hook observedGeneration status.observedGeneration
+    True None ImportError ValueError timeout informer error keys secret_names Delete Retain
+    SecretNotFound ResolveFailed ReconcileFailed Progressing Degraded DryRun Paused
+    example.org events.k8s.io coordination.k8s.io hooks secrets leases watch create update
+    KUBECONFIG POD_NAME POD_NAMESPACE METRICS_ADDRESS HEALTH_ADDRESS
+"""
+
+
+def names_on_page():
+    """Yield the section, the name and the keyword arguments of each Python name on the page."""
+    for section in prose(PAGE).split("\n## "):
+        heading = section.partition("\n")[0]
+        for span in re.findall(r"`([^`]+)`", section):
+            found = re.fullmatch(r"\.?(\w+(?:\.\w+)*)(\(.*\)|\[.*\])?", span)
+            if found and found[1] not in OTHER_WORDS.split():
+                yield heading, found[1], re.findall(r"(\w+)=", found[2] or "")
+    for name in re.findall(r"\b(?:h|runtime|controller)\.\w+\b(?! import)", EXAMPLE + WATCH):
+        yield "", name, []
+
+
+def owners_in(section, runtime):
+    """Return the objects whose attributes a section of the page names without a prefix."""
+    resource = h.Resource({"metadata": {"name": "a"}, "spec": {}})
+    informer = runtime.informers["Hook"]
+    config = HarnessConfig(kube=runtime.kube, resolve=print, taxonomy=h.Taxonomy({}))
+    variables = SimpleNamespace(
+        h=h,
+        Runtime=Runtime,
+        runtime=runtime,
+        controller=h.Controller,
+        informer=informer,
+        resource=resource,
+    )
+    if section == "Runtime":
+        return h, variables, runtime, runtime.rest, informer.lister, resource
+    protocols = (h.Handler, h.PlanHandler, h.DeletionPolicyProvider, h.RetainHandler)
+    protocols += (h.CleanupHandler, h.DryRunDeletion, h.PlanDeletionHandler, h.MigrateHandler)
+    values = (h.Disposition, h.DeleteSemantics, h.ObservedGenPolicy)
+    settings = (config, config.kube, config.taxonomy, config.cadences)
+    return h, variables, *protocols, *values, *settings, resource
+
+
+def test_each_python_name_on_the_page_exists_with_its_keyword_arguments(runtime):
+    names = list(names_on_page())
+    assert len(names) > 150
+    missing = []
+    for section, name, keywords in names:
+        found = []
+        for owner in owners_in(section, runtime):
+            with suppress(AttributeError):
+                found.append(attrgetter(name)(owner))
+        if not found or any(each not in signature(found[0]).parameters for each in keywords):
+            missing.append((section, name))
+    assert missing == []
+
+
+@pytest.mark.parametrize(("timeout", "error"), [(8, NotLeader), (12, NotLeader), (15, ValueError)])
+def test_check_lease_raises_value_error_if_timeout_can_never_fit_in_lease(timeout, error, runtime):
     with pytest.raises(error, match="Lease"):
-        Runtime("hook-operator", "example.org/v1", {"Hook": "hooks"}).check_lease(timeout)
+        runtime.check_lease(timeout)

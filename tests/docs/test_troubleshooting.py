@@ -6,7 +6,8 @@ import re
 
 from controller.api.reasons import Reason
 from controller.harness import Resource
-from controller.telemetry.log import JsonFormatter, about
+from controller.harness.events import about
+from controller.telemetry.log import JsonFormatter
 from tests.support.docpages import DOCS, ROOT, pages, prose
 
 PAGE = DOCS / "run" / "troubleshooting.md"

@@ -1,7 +1,5 @@
 """A fake transport and a fake byte stream, for testing RestClient without sockets."""
 
-import datetime
-
 import orjson
 import pytest
 from urllib3 import HTTPHeaderDict
@@ -12,8 +10,6 @@ from informers import (
     StatusError,
 )
 from informers.transport import NO_HEADERS
-
-NOW = datetime.datetime(2030, 1, 1, 12, tzinfo=datetime.UTC)
 
 
 class Bytes:
@@ -93,7 +89,7 @@ class FakeTransport:
 
 
 def client(transport, **options):
-    return RestClient(transport, call_seconds=10.0, now=lambda: NOW, **options)
+    return RestClient(transport, call_seconds=10.0, **options)
 
 
 def refusal(transport):

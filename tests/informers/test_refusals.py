@@ -60,26 +60,28 @@ def test_every_status_kind_has_a_test_case():
     assert {kind for _, _, kind in KINDS} == set(StatusKind)
 
 
+SIX_HOURS = 21_600.0
+
+
 @pytest.mark.parametrize(
-    ("header", "date", "seconds"),
+    ("header", "seconds"),
     [
-        ("3", "", 3.0),
-        (" 120 ", "", 120.0),
-        ("Tue, 01 Jan 2030 12:00:30 GMT", "", 30.0),
-        ("Tue, 01 Jan 2030 12:00:30 GMT", "Tue, 01 Jan 2030 12:00:20 GMT", 10.0),
-        ("Tue, 01 Jan 2030 11:00:00 GMT", "", 0.0),
-        ("Tue, 01 Jan 2030 12:00:30 -0000", "", 30.0),
-        ("", "", None),
-        ("soon", "", None),
-        ("-5", "", None),
-        ("٣", "", None),
-        ("9" * 5000, "", 999999999.0),
-        ("Tue, 99 Foo 2030 12:00:30 GMT", "", None),
+        ("3", 3.0),
+        (" 120 ", 120.0),
+        ("Mon, 05 Jan 2015 10:00:00 GMT", 0.0),
+        ("Fri, 31 Dec 9999 12:00:00 GMT", SIX_HOURS),
+        ("9" * 400, SIX_HOURS),
+        ("", None),
+        ("soon", None),
+        ("-5", None),
+        ("٣", None),
+        ("9" * 5000, None),
+        ("Tue, 99 Foo 2030 12:00:30 GMT", None),
+        ("Tue, 01 Jan 99999999999999999999 12:00:30 GMT", None),
     ],
 )
-def test_retry_after_header_is_parsed_as_seconds_or_http_date(header, date, seconds):
-    headers = {"Retry_After": header} | ({"Date": date} if date else {})
-    error = refusal(FakeTransport(429, b"Too many requests", **headers))
+def test_retry_after_header_is_parsed_as_seconds_or_http_date(header, seconds):
+    error = refusal(FakeTransport(429, b"Too many requests", Retry_After=header))
     assert error.retry_after == seconds
     assert not error.body_is_status
     assert error.message == "Too many requests"

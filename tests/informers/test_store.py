@@ -1,4 +1,4 @@
-"""Tests of Indexer and Lister, which store and look up the objects of the informer cache."""
+"""Tests of Store and Lister, which store and look up the objects of the informer cache."""
 
 import sys
 import threading
@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from informers import Indexer, Lister, key_of
+from informers import Lister, Store, key_of
 from tests.informers.scripted import obj
 
 
@@ -22,7 +22,7 @@ def labelled(name, *found, namespace="a"):
 
 
 def test_lister_finds_stored_objects_by_name_namespace_and_index():
-    store = Indexer({"label": labels})
+    store = Store({"label": labels})
     lister = Lister(store)
     x, y, node = labelled("x", "l"), labelled("y", namespace="a-b"), labelled("n", namespace=None)
     store.replace({key_of(each): each for each in (x, y, node)})
@@ -33,7 +33,6 @@ def test_lister_finds_stored_objects_by_name_namespace_and_index():
     assert lister.list("a") == [x]
     assert len(lister.list()) == len(store) == 3
     assert lister.by_index("label", "l") == [x]
-    assert store.keys_by_index("label", "l") == ["a/x"]
     assert list(lister.index_values("label")) == ["l"]
     with pytest.raises(KeyError):
         lister.by_index("x", "y")
@@ -51,7 +50,7 @@ changes = st.lists(
 
 @given(changes)
 def test_indexes_match_stored_objects_after_random_changes(done):
-    store = Indexer({"label": labels})
+    store = Store({"label": labels})
     other = labelled("x", "p", namespace="b")
     expected = {"b/x": other}
     store.replace(expected)
@@ -74,7 +73,7 @@ def test_indexes_match_stored_objects_after_random_changes(done):
 
 
 def test_store_replace_is_atomic_for_concurrent_readers():
-    store = Indexer({"label": labels})
+    store = Store({"label": labels})
     states = [{f"a/{s}{i}": labelled(f"{s}{i}", s) for i in range(50)} for s in ("p", "q")]
     store.replace(states[0])
     stop = threading.Event()

@@ -6,7 +6,7 @@ from contextlib import contextmanager
 
 import orjson
 
-from controller.kubernetes.resource import Resource
+from controller.harness import Resource
 from sandbox.lldap.exchange import Response
 from sandbox.lldap.faults import answer
 from tests.support.lldap_session import log_in

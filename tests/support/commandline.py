@@ -143,6 +143,4 @@ class BedServers(servers.Servers):
 @contextmanager
 def api_server(kubeconfig, call_seconds, clock):
     with closing(connect(kubeconfig, user_agent="tests")) as transport:
-        yield RestClient(
-            transport, call_seconds=call_seconds, now=clock.now, monotonic=clock.monotonic
-        )
+        yield RestClient(transport, call_seconds=call_seconds, monotonic=clock.monotonic)

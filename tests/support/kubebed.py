@@ -7,9 +7,8 @@ from pathlib import Path
 import orjson
 
 from controller.api import API_VERSION, LLDAP_USER
-from controller.harness import StatusWriter
+from controller.harness import Resource, StatusWriter
 from controller.kubernetes.client import Kube
-from controller.kubernetes.resource import Resource
 from informers import RawResponse, RestClient
 from sandbox.apiserver.app import ApiServer
 from sandbox.apiserver.transport import InProcessTransport

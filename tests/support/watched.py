@@ -12,7 +12,7 @@ from controller.api import (
 )
 from controller.kubernetes.cache import Cache, indexes, metadata_only, stub_foreign
 from controller.watching.handlers import KindHandler, SecretHandler
-from informers import Indexer, Lister
+from informers import Lister, Store
 
 INSTANCE = "default"
 
@@ -30,8 +30,8 @@ class Watched:
         self.gone = []
         # The resourceVersions that count as the operator's own writes.
         self.own_writes = set()
-        self._stores = {kind.kind: Indexer(indexes(kind, INSTANCE)) for kind in KINDS}
-        self._secrets = Indexer()
+        self._stores = {kind.kind: Store(indexes(kind, INSTANCE)) for kind in KINDS}
+        self._secrets = Store()
         listers = {name: Lister(store) for name, store in self._stores.items()}
         self.cache = Cache(listers, Lister(self._secrets))
         self._transform = stub_foreign(INSTANCE)

@@ -88,7 +88,7 @@ class RetryingTransport:
         is_failed_read = method == "GET" and response.status >= HTTPStatus.INTERNAL_SERVER_ERROR
         if not (is_throttled or is_failed_read):
             return None
-        error = status_error(response.status, response.headers, response.body, self._clock.now)
+        error = status_error(response.status, response.headers, response.body)
         if error.retry_after is None and is_throttled:
             return DEFAULT_PAUSE_SECONDS
         return error.retry_after

@@ -16,8 +16,3 @@ that finding, instead of reporting each of them separately.
 Read `command.py` first, which runs the checks in order. `objects.py` runs the checks that use the
 inventory, and `findings.py` formats the output.
 """
-
-from controller.commands.doctor.cluster import POLICIES
-from controller.commands.doctor.command import run_doctor
-
-__all__ = ["POLICIES", "run_doctor"]

@@ -3,9 +3,7 @@
 import argparse
 import os
 import sys
-from collections.abc import Callable, Mapping
-from contextlib import closing
-from typing import Any, overload
+from collections.abc import Callable
 
 from controller.commands.advice import with_context
 from controller.commands.doctor.basedn import check_base_dn
@@ -20,7 +18,6 @@ from controller.commands.servers import Servers
 from controller.commands.terminal import colour
 from controller.commands.terminal.output import say
 from controller.configuration.values import Adoption
-from controller.process.clock import SystemClock
 
 
 def main(arguments: argparse.Namespace, servers: Servers) -> int:
@@ -31,40 +28,12 @@ def main(arguments: argparse.Namespace, servers: Servers) -> int:
     return run_doctor(servers, lambda line: painted(with_context(line, vars(arguments))))
 
 
-@overload
-def run_doctor(servers: Servers, say: Callable[[str], None]) -> int: ...
-@overload
-def run_doctor(
-    arguments: argparse.Namespace,
-    environ: Mapping[str, str],
-    detected: Mapping[str, str],
-    say: Callable[[str], None],
-) -> int: ...
-def run_doctor(*args: Any, **kwargs: Any) -> int:
+def run_doctor(servers: Servers, say: Callable[[str], None]) -> int:
     """Run all checks, pass each line of output to `say`, and return the exit code.
 
     The exit code is 1 if a finding is labelled WRONG, or with --strict also ACTION. Invalid
-    settings raise ConfigError. The overload with four arguments is kept for callers that were
-    written for releases before 0.5.0.
+    settings raise ConfigError.
     """
-    if len(args) + len(kwargs) == 2:
-        return _check(*args, **kwargs)
-    return _connect_and_check(*args, **kwargs)
-
-
-def _connect_and_check(
-    arguments: argparse.Namespace,
-    environ: Mapping[str, str],
-    detected: Mapping[str, str],
-    say: Callable[[str], None],
-) -> int:
-    # Default to --verbose, because releases before 0.5.0 also printed the checks that passed.
-    flags = {"verbose": True, **vars(arguments)}
-    with closing(Servers(flags, environ, SystemClock(), detected=detected)) as servers:
-        return _check(servers, say)
-
-
-def _check(servers: Servers, say: Callable[[str], None]) -> int:
     config = servers.config
     findings = DoctorFindings(servers.installed_operator, in_pod=servers.operator is None)
     if config.lldap_password_hash_key_file is None:

@@ -9,7 +9,3 @@ docs/reference/lldapuser.md. With `--check`, the tool only reports the files tha
 
 Read `files.py` first. It collects the output of the other modules and writes the files.
 """
-
-from controller.commands.generate.files import generated, main
-
-__all__ = ["generated", "main"]

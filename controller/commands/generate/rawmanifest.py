@@ -26,20 +26,6 @@ _HEAD: Final = """\
 # lldap-operator-settings and is not in this file. README.md has the steps.
 # Do not run `kubectl delete` on this file: see docs/run/uninstall.md.
 """
-# The safeguards stay in install.yaml as comments, because users of earlier releases upgrade with an
-# edited copy. A script that removes the comment signs would otherwise lose them without an error.
-_SAFEGUARDS_HEAD: Final = """\
-  #
-  # Without these safeguards, a deletion is immediate and final. docs/run/production.md adds them to
-  # your ConfigMap lldap-operator-settings, whose values win over all values here.
-"""
-_SAFEGUARDS: Final = (
-    "LLDAP_RECYCLE_BIN_SECONDS",
-    "LLDAP_DELETION_DELAY_SECONDS",
-    "LLDAP_MASS_DELETION_THRESHOLD",
-    "LLDAP_RECREATE_DELETED_ACCOUNTS",
-    "LLDAP_CLUSTER_ID",
-)
 _PASSWORDS_HEAD: Final = """\
 # Lets an operator from install.yaml write Secrets, which the password policies Generate and
 # GenerateOnce need. The admission policy limits that permission to the Secrets that the operator
@@ -73,7 +59,7 @@ def raw_manifest(root: Path, newer: Mapping[str, str]) -> dict[str, str]:
     objects.sort(key=lambda each: each["kind"] == "Deployment")
     text = _dump(*objects)
     one_admin = _ONE_ADMIN_HEAD + _add_one_admin_setup(root / "deploy", text)
-    defaults = _HEAD + _add_safe_settings(root / "deploy", text)
+    defaults = _HEAD + _add_adoption(text)
     return {
         "deploy/install.yaml": defaults,
         "deploy/install-one-admin.yaml": one_admin,
@@ -81,20 +67,14 @@ def raw_manifest(root: Path, newer: Mapping[str, str]) -> dict[str, str]:
     }
 
 
-def _add_safe_settings(deploy: Path, manifest: str) -> str:
-    """Add LLDAP_ADOPTION with its default to the ConfigMap, and the safeguards as comments.
+def _add_adoption(manifest: str) -> str:
+    """Add LLDAP_ADOPTION with its default as the first line of the ConfigMap.
 
-    The safeguards get the values of the setup for one admin. They are quoted, because the API
-    server refuses a number or a boolean in a ConfigMap.
-
-    These lines come first in the ConfigMap. A user may carry a line of their own for LLDAP_ADOPTION
-    over from an earlier copy of the file, and kubectl uses the last of two equal keys.
+    A user may carry a line of their own for LLDAP_ADOPTION over from an earlier copy of the file,
+    and kubectl uses the last of two equal keys.
     """
-    values = _read_one_admin_values(deploy)["settings"] | yaml.safe_load(_TO_EDIT)
-    adoption = f"  LLDAP_ADOPTION: {Adoption.IF_UNPRIVILEGED}\n"
-    safeguards = "".join(f'  # {name}: "{values[name]}"\n' for name in _SAFEGUARDS)
     before, after = manifest.split("\ndata:\n")
-    return f"{before}\ndata:\n{adoption}{_SAFEGUARDS_HEAD}{safeguards}  #\n{after}"
+    return f"{before}\ndata:\n  LLDAP_ADOPTION: {Adoption.IF_UNPRIVILEGED}\n{after}"
 
 
 def _read_one_admin_values(deploy: Path) -> Object:

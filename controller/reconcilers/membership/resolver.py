@@ -4,7 +4,6 @@ It reads only the caches, and sends no request to lldap or the API server.
 """
 
 import difflib
-from typing import Any, overload
 
 from controller.access.admins import what_allowing_gives
 from controller.access.cacheview import CacheView
@@ -23,25 +22,12 @@ from controller.reconcilers.matcher import (
     GroupCandidate,
     GroupNotFound,
     MembershipReference,
-    MembershipValidationError,
     UserCandidate,
     UserNotFound,
     validate_membership_references,
 )
 from lldap import Group, User
 from lldap.names import group_key, user_key
-
-__all__ = [
-    "GroupCandidate",
-    "GroupNotFound",
-    "MembershipReference",
-    "MembershipValidationError",
-    "UserCandidate",
-    "UserNotFound",
-    "allow_namespace_advice",
-    "resolve",
-    "validate_membership_references",
-]
 
 # To suggest a correction for a mistyped group name, consider this many of the most similar names.
 # Several are needed, because the private groups of other namespaces are never suggested.
@@ -266,24 +252,3 @@ def _nearest_group(view: CacheView, namespace: str, name: str) -> str | None:
         if view.may_join(namespace, group) or view.ownership.is_unowned(group):
             return group.display_name
     return None
-
-
-# --- released spellings, which the operator itself does not use ----------------------------
-
-
-@overload
-def resolve(
-    view: CacheView, asker: Resource, user_name: str, group_name: str
-) -> tuple[User, Group]: ...
-@overload
-def resolve(
-    declared: CacheView, asker: Resource, user_name: str, group_name: str
-) -> tuple[User, Group]: ...
-def resolve(*arguments: Any, **keywords: Any) -> tuple[User, Group]:
-    """Call `resolve_references`, whose first argument may be named `view` or `declared`.
-
-    `declared` is the name of that argument in releases 0.3.0 to 0.7.0.
-    """
-    if "declared" in keywords:
-        arguments = (keywords.pop("declared"), *arguments)
-    return resolve_references(*arguments, **keywords)

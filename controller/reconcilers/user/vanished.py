@@ -80,8 +80,8 @@ class DeletionNotes:
         user = mirror.user(ctx.lldap_name)
         if not uuid or (user and not view.ownership.is_namesake(resource, user)):
             return
-        # The `recreate` command reads the deleted account's uuid from the status. After a
-        # downgrade, release 0.5.0 needs `uuid` and `server`, or it would create the account again.
+        # The `recreate` command reads the deleted account's uuid from the status. `former_uuid`
+        # trusts that uuid only together with `server`.
         status = OwnershipStatus(resource.status)
         status.uuid = uuid
         status.server = mirror.server_uuid

@@ -22,6 +22,7 @@ RELEASES = (
     ("0.12.2", "2c0f2093"),
     ("0.12.3", "e70cb18a"),
     ("0.12.4", "d8aaae13"),
+    ("0.12.5", "0cd6357e"),
 )
 """Each release's version and commit, oldest first. Two commits were released as 0.1.0."""
 

@@ -1,4 +1,4 @@
-"""Tests of upgrades from earlier releases, and of rollbacks to them."""
+"""Tests of upgrades from earlier releases."""
 
 import pytest
 

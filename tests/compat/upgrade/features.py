@@ -4,7 +4,7 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from controller.api import GROUP
-from controller.kubernetes.resource import Resource
+from controller.harness import Resource
 from tests.compat.released.commits import versions_since
 from tests.compat.upgrade.releases import work
 from tests.compat.upgrade.state import HERS, logins, members, secrets

@@ -37,6 +37,15 @@ def running(tmp_path_factory):
     return lambda version, bed, **rules: release(version).running(bed, rules)
 
 
+def variables_to_run(version, parent):
+    """Unpack a release below `parent`, and return the variables that make a process run it."""
+    folder = parent / f"code-of-{version}"
+    folder.mkdir()
+    if not unpack(COMMITS[version], list(PRODUCT), folder):
+        pytest.skip(NO_HISTORY)
+    return {"PYTHONPATH": str(folder), "PYTHONSAFEPATH": "1"}
+
+
 def _check_out(commit, folder):
     paths = [*PRODUCT, "deploy/crds", *(f"{name.replace('.', '/')}.py" for name in GLUE)]
     if not unpack(commit, paths, folder):

@@ -1,4 +1,4 @@
-"""Tests that release 0.3.0 and the current code can read each other's recycle bin entries."""
+"""Tests that the current code reads the recycle bin entries of release 0.3.0."""
 
 import pytest
 
@@ -12,8 +12,6 @@ from tests.controller.reconcilers.recyclebin.helpers import (
     VERIFIED,
     bed_with_bin,
     lock_out,
-    pass_the_delay,
-    pass_the_period,
 )
 from tests.support import accounts
 from tests.support.access import generate, groups_of, password_in
@@ -68,36 +66,3 @@ def test_recycle_bin_entries_of_0_3_0_give_no_access_and_are_restorable_after_up
     assert directory.members("club") == {"dana"}
     assert "key" in directory.user("dana").attributes
     assert bed.login("dana", password_in(bed, "dana")) == 200
-
-
-@pytest.mark.parametrize("then", ["restored", "deleted", "upgraded again"])
-def test_release_0_3_0_restores_or_deletes_current_recycle_bin_entries_after_rollback(
-    running, then
-):
-    bed = bed_with_bin()
-    directory = Directory(bed)
-    fill_the_bin(bed)
-    bed.user("kim", deletionPolicy="Retain")
-    lock_out(bed, USER, "kim")
-    before = directory.dump()
-    with running("0.3.0", bed) as old:
-        pass_the_delay(old)
-        assert directory.dump() == before
-        if then == "deleted":
-            pass_the_period(old)
-            assert (directory.has_user("dana"), len(old.operator.mirror.groups())) == (False, 4)
-        elif then == "restored":
-            old.group("staff")
-            old.user("dana", **generate("dana"))
-            old.user("kim")
-            old.run(2)
-            assert old.get(USER, "kim")["status"]["origin"] == "Created"
-            assert old.login("dana", password_in(old, "dana")) == 200
-            # Release 0.3.0 does not read the member list stored on a deleted group, so bob is not
-            # added back.
-            assert directory.members("staff") == {"dana", "ida"}
-    if then == "upgraded again":
-        upgrade(bed, **RULES)
-        bed.group("staff")
-        bed.run(2)
-        assert directory.members("staff") == {"bob", "ida"}

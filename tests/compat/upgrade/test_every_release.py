@@ -1,32 +1,22 @@
-"""Tests that the data of each release since 0.2.0 still works after an upgrade and a rollback."""
+"""Tests that the data of each release since 0.2.0 still works after an upgrade."""
 
 import pytest
 
 from tests.compat.released.commits import versions_since
 from tests.compat.upgrade.features import GUARDS, HELD, features_of, name_in_the_bin
-from tests.compat.upgrade.releases import upgrade, work
+from tests.compat.upgrade.releases import upgrade
 from tests.compat.upgrade.state import (
     assert_at_rest,
     assert_unchanged,
     members,
-    stored,
     stored_but_members,
 )
 from tests.support.oneadmin import held
 
 pytestmark = pytest.mark.slow
 
-CASES = [
-    (version, last)
-    for version in versions_since("0.2.0")
-    for last in ("upgrade", "rollback", "second upgrade")
-    # 0.3.0 restores only some members of a deleted group, so test_special_cases.py
-    # tests that rollback separately.
-    if (version, last) != ("0.3.0", "rollback")
-]
 
-
-def upgrade_for_the_first_time(bed, version, rules):
+def upgrade_from(bed, version, rules):
     """Upgrade from `version`, and assert that only the changes expected for that version happen."""
     before, expected = stored_but_members(bed), members(bed)
     bed.clear_logs()
@@ -47,31 +37,13 @@ def upgrade_for_the_first_time(bed, version, rules):
     assert members(bed) == expected
 
 
-def assert_all_work(bed, features):
+@pytest.mark.parametrize("version", versions_since("0.2.0"))
+@pytest.mark.sampled(every=6)
+def test_data_stored_by_earlier_release_survives_upgrade(stored_by, version):
+    bed = stored_by(version)
+    features = features_of(version)
+    # The upgrade from 0.4.0 also turns on the guards against mass deletion and recreating accounts.
+    upgrade_from(bed, version, GUARDS if version == "0.4.0" else features[-1].rules)
     assert_at_rest(bed)
     for feature in reversed(features):
         feature.assert_works(bed)
-
-
-@pytest.mark.parametrize(("version", "last"), CASES)
-@pytest.mark.sampled(every=6)
-def test_data_stored_by_earlier_release_survives_upgrade_and_rollback(
-    running, stored_by, version, last
-):
-    bed = stored_by(version)
-    features = features_of(version)
-    old_rules = features[-1].rules
-    # The upgrade from 0.4.0 also turns on the guards against mass deletion and recreating accounts.
-    rules = GUARDS if version == "0.4.0" else old_rules
-    upgrade_for_the_first_time(bed, version, rules)
-    before = stored(bed)
-    if last != "upgrade":
-        with running(version, bed, **old_rules) as old:
-            work(old)
-            assert_unchanged(before, stored(old))
-            if last == "rollback":
-                assert_all_work(old, features)
-                return
-        upgrade(bed, **rules)
-        assert_unchanged(before, stored(bed))
-    assert_all_work(bed, features)

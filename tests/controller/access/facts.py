@@ -5,7 +5,7 @@ from dataclasses import replace
 from controller.access.generated import digest
 from controller.access.grants import Author, Grant, Source
 from controller.api import LLDAP_MEMBERSHIP
-from controller.kubernetes.resource import Resource
+from controller.harness import Resource
 
 US, THEM = Author("here", "default"), Author("there", "default")
 

@@ -7,7 +7,7 @@ import pytest
 from controller.access.grants import ENDED, GrantRecord, format_record
 from controller.access.recovery import GrantRecords
 from controller.api.names import GRANTS_ATTRIBUTE
-from controller.kubernetes.resource import Resource
+from controller.harness import Resource
 from controller.ownership.signature import Signer
 from lldap import User
 from tests.controller.access.facts import BY_M, BY_NAME, OLD, obj

@@ -4,8 +4,9 @@ import pytest
 
 from controller import api
 from controller.api import GROUP, KINDS
+from controller.api.names import OWNER_ATTRIBUTE
 from controller.api.schema import custom_resource_definition
-from controller.commands import generate
+from controller.commands.generate import files as generate
 from controller.telemetry.events import EventReason
 from tests.support.envtest import ROOT
 
@@ -31,7 +32,7 @@ def test_labels_annotations_and_owner_attribute_keep_released_names():
     assert f"{GROUP}/paused" == api.PAUSED_ANNOTATION
     assert f"{GROUP}/reconcile-at" == api.RECONCILE_AT_ANNOTATION
     assert api.API_VERSION == "lldap-operator.lukidoescode.com/v1alpha1"
-    assert api.MARK_ATTRIBUTE == "kubernetes-owner"
+    assert OWNER_ATTRIBUTE == "kubernetes-owner"
 
 
 @pytest.mark.parametrize("kind", KINDS, ids=lambda kind: kind.short)

@@ -3,7 +3,7 @@
 import pytest
 
 from controller.api import AttributeSchemaSpec, AttributeType
-from controller.kubernetes.resource import Resource
+from controller.harness import Resource
 from controller.reconcilers.entry.attributes import declares, shape_of
 from lldap import AttributeSchema
 from lldap import AttributeType as LldapAttributeType

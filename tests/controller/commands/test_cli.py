@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from controller.commands.cli import _parser
+from controller.commands.parser import new_parser
 from controller.commands.table import COMMANDS, PROGRAM
 from controller.configuration.config import VARIABLES, flag_of
 from tests.controller.kubernetes.kubeconfigs import kubeconfig
@@ -166,7 +166,7 @@ def test_command_help_fits_40_lines_and_has_two_valid_examples(command):
     assert len(out.splitlines()) <= 40
     assert "--workers" not in out
     examples = re.findall(r"(?m)^  lldap-operator ([^>\n]*)", out)
-    assert [_parser().parse_args(each.split()).command for each in examples] == [command] * 2
+    assert [new_parser().parse_args(each.split()).command for each in examples] == [command] * 2
 
 
 @pytest.mark.parametrize(
@@ -184,13 +184,13 @@ def test_command_help_fits_40_lines_and_has_two_valid_examples(command):
     ],
 )
 def test_option_that_is_repeated_with_another_value_gets_a_note(capsys, line, option, kept):
-    assert vars(_parser().parse_args(line.split())).items() >= kept.items()
+    assert vars(new_parser().parse_args(line.split())).items() >= kept.items()
     note = f"{option} was given more than once, and only its last value counts. Give it only once"
     assert capsys.readouterr().err == (f"# note: {note}\n" if option else "")
 
 
 def test_parser_accepts_configuration_flag_that_help_does_not_list():
-    assert _parser().parse_args(["purge", "--user=a", "--workers=3"]).workers == "3"
+    assert new_parser().parse_args(["purge", "--user=a", "--workers=3"]).workers == "3"
 
 
 @pytest.mark.parametrize(

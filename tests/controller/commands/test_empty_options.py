@@ -7,13 +7,13 @@ import argparse
 
 import pytest
 
-from controller.commands.cli import _parser
+from controller.commands.parser import new_parser
 from controller.configuration.config import VARIABLES, ConfigError, detect, load_some
 from controller.configuration.values import Adoption
 
 
 def test_every_command_specific_option_rejects_empty_value(capsys):
-    (commands,) = (a for a in _parser()._actions if isinstance(a, argparse._SubParsersAction))
+    (commands,) = (a for a in new_parser()._actions if isinstance(a, argparse._SubParsersAction))
     tried = set()
     for name, parser in commands.choices.items():
         for action in parser._actions:

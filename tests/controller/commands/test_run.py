@@ -10,9 +10,9 @@ from prometheus_client import generate_latest
 
 from controller.commands.run import ProcessBuilder
 from controller.configuration.config import ConfigError, load
-from controller.kubernetes.resource import Resource
-from controller.manager import Stop
+from controller.harness import Resource
 from controller.process.election import NoElection, NotLeader
+from controller.runtime.runner import Stop
 from tests.controller.kubernetes.kubeconfigs import kubeconfig
 from tests.informers.rawserver import RawServer, serve
 

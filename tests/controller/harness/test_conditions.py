@@ -10,6 +10,7 @@ from hypothesis import strategies as st
 
 from controller.api import READY
 from controller.harness import (
+    Object,
     bounded,
     find,
     quoted,
@@ -17,7 +18,6 @@ from controller.harness import (
     set_condition,
 )
 from controller.harness.conditions import escape_controls
-from controller.kubernetes.resource import Object
 
 START = datetime.datetime(2030, 1, 1, tzinfo=datetime.UTC)
 

@@ -6,9 +6,8 @@ from collections import Counter, deque
 
 import pytest
 
-from controller.harness import events
+from controller.harness import Resource, events
 from controller.harness.events import EVENTS_A_SECOND, MAX_UNSENT
-from controller.kubernetes.resource import Resource
 from controller.telemetry.events import EventRecorder
 from informers import ApiClientTransport, DeadlineExceeded, RestClient, StatusError
 from tests.support.clock import FakeClock

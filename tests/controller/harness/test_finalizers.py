@@ -11,11 +11,11 @@ from hypothesis import strategies as st
 
 from controller.harness import (
     ObjectGone,
+    Resource,
     StaleObject,
     ensure_finalizer,
     remove_finalizer,
 )
-from controller.kubernetes.resource import Resource
 from tests.support.kubebed import FINALIZER, ApiServerBed, on_write, status_answer
 
 A, B = "example.org/a", "example.org/b"

@@ -7,6 +7,7 @@ from controller.api.reasons import Reason
 from controller.dispatch.errors import explain
 from controller.harness import (
     ObjectGone,
+    Resource,
     StaleObject,
     StatusWriter,
     ensure_finalizer,
@@ -14,7 +15,6 @@ from controller.harness import (
     set_condition,
 )
 from controller.kubernetes.client import Kube
-from controller.kubernetes.resource import Resource
 from informers import ApiClientTransport, PatchType, RestClient, StatusError
 from tests.support.clock import FakeClock
 

@@ -1,4 +1,4 @@
-"""Tests parsing of the password record, and its compatibility with release 0.3.0."""
+"""Tests parsing of the password record, also if release 0.3.0 wrote it."""
 
 import importlib
 
@@ -6,7 +6,7 @@ import pytest
 
 from controller.api.names import RESET_PASSWORD_ANNOTATION
 from controller.login.record import PasswordRecord, ResetResult, Stage, is_same_date
-from tests.compat.upgrade.releases import upgrade
+from tests.compat.upgrade.releases import upgrade, work
 from tests.controller.login.facts import SET, facts
 from tests.support.accounts import can_log_in, registrations, status, with_password
 from tests.support.bed import Bed
@@ -28,7 +28,7 @@ def test_password_record_parser_skips_unknown_keys_and_invalid_values():
 
 
 @pytest.mark.slow
-def test_current_release_and_0_3_0_read_each_others_password_records(running):
+def test_password_records_of_0_3_0_and_of_the_current_release_are_read(running):
     older = {"by": "me", "date": SET, "was": "due", "resets": ("a", "b")}
     newer = {"result": ResetResult.DONE, "key": "A", "invalid": SET, "since": 7, "is_undated": True}
     with running("0.3.0", Bed()):
@@ -36,12 +36,11 @@ def test_current_release_and_0_3_0_read_each_others_password_records(running):
     for stage in Stage:
         grown = PasswordRecord(stage, **older, **newer)
         written = module.PasswordRecord(module.Stage(stage), **older)
-        assert module.read_record(facts("Ignore", str(grown), SET).user) == written
         assert (read(str(written)), read(str(grown))) == (PasswordRecord(stage, **older), grown)
 
 
-@pytest.mark.slow
-def test_reset_annotation_does_not_reset_password_again_after_upgrade_or_rollback(running):
+def reset_under_0_3_0(running):
+    """Return a test bed in which 0.3.0 has reset alice's password, and she has chosen her own."""
     bed = Bed()
     with running("0.3.0", bed) as old:
         with_password(bed, policy="GenerateOnce", annotations={RESET_PASSWORD_ANNOTATION: "0"})
@@ -50,12 +49,26 @@ def test_reset_annotation_does_not_reset_password_again_after_upgrade_or_rollbac
         old.run(2)
     bed.lldap.set_password("alice", HERS)
     bed.clear_logs()
+    return bed
+
+
+@pytest.mark.slow
+def test_reset_annotation_does_not_reset_password_again_after_upgrade(running):
+    bed = reset_under_0_3_0(running)
     upgrade(bed)
     assert (status(bed)["passwordResetAt"], bed.events.reasons()) == ("1", ["SecretDeleted"])
     (record,) = Directory(bed).user("alice").attributes["kubernetes-password-state"]
     assert read(record).key == status(bed)["passwordServerKey"]
-    with_password(bed, policy="Ignore", annotations={RESET_PASSWORD_ANNOTATION: "ignored"})
-    bed.run(2)
+    assert (can_log_in(bed, HERS.encode()), registrations(bed)) == (True, 0)
+
+
+@pytest.mark.slow
+def test_reset_annotation_does_not_reset_password_in_record_that_0_3_0_rewrote(running):
+    bed = reset_under_0_3_0(running)
+    with running("0.12.5", bed) as newer:
+        work(newer)
+        with_password(bed, policy="Ignore", annotations={RESET_PASSWORD_ANNOTATION: "ignored"})
+        newer.run(2)
     with running("0.3.0", bed) as old:
         for value in ("ignored", "0"):
             annotations = {RESET_PASSWORD_ANNOTATION: value}

@@ -3,7 +3,7 @@
 import pytest
 
 from controller.api import KINDS
-from controller.kubernetes.resource import Resource
+from controller.harness import Resource
 from controller.ownership.pending import MadeAccount, MadeAttribute, PendingStatuses
 from informers import ConnectionFailed
 from tests.support.accounts import (

@@ -4,8 +4,7 @@ import re
 
 import pytest
 
-from controller.harness import ReasonedError
-from controller.kubernetes.resource import Resource
+from controller.harness import ReasonedError, Resource
 from controller.ownership.ratelimiter import DeletionRateLimiter
 from tests.support.bed import Bed
 from tests.support.clock import FakeClock

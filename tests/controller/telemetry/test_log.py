@@ -14,8 +14,9 @@ import pytest
 from controller.commands.cluster.connections import own_credentials
 from controller.configuration.config import load
 from controller.configuration.values import LogFormat, LogLevel
-from controller.kubernetes.resource import Resource
-from controller.telemetry.log import OWN_LOGGERS, about, configure
+from controller.harness import Resource
+from controller.harness.events import about
+from controller.telemetry.log import OWN_LOGGERS, configure
 from controller.telemetry.redaction import (
     REDACTOR,
     RedactedPasswords,

@@ -227,7 +227,7 @@ class ProtectionSteps:
                 assert said == expected, f"may the operator {verb} Secrets in {namespace}? {said}"
 
     def edited_manifest(self):
-        """Upgrade from 0.9.0 with the safeguards in install.yaml, and roll back."""
+        """Upgrade from 0.9.0 with the safeguards in install.yaml."""
         install_lldap(self._place, self._password)
         self._lldap.add_user("kubernetes", password_of("kubernetes"))
         self._lldap.add_member("kubernetes", "lldap_admin")
@@ -247,22 +247,18 @@ class ProtectionSteps:
 
         self._reader.type(MOVE_SETTINGS)
         self._reader.type(UPGRADE)
-        self._check_unchanged(before, IMAGE)
-        self._apply_and_wait(edited)
-        self._check_unchanged(before, f"{NAME}:{EDITED_RELEASE}")
+        self._check_unchanged(before)
         self._empty_cluster()
-        return (
-            f"the upgrade and the rollback leave all values of {len(before)} entries as they were"
-        )
+        return f"the upgrade leaves all values of {len(before)} entries as they were"
 
     def _apply_and_wait(self, manifest):
         self._place.apply("-f", "-", text=manifest)
         self._operator.wait_rolled_out()
 
-    def _check_unchanged(self, before, image):
+    def _check_unchanged(self, before):
         self._operator.wait_rolled_out()
         assert self._operator.kubectl("get", "pods", "-o", "jsonpath={..spec..image}") == (
-            f"{image} {image}"
+            f"{IMAGE} {IMAGE}"
         )
         wait(lambda: self._operator.leader() in str(self._operator.pods()), "a new leader")
         time.sleep(POLL_SECONDS)

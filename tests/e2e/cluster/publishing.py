@@ -70,9 +70,6 @@ def publish(place):
     with registry(place) as host, downloads() as url:
         build = f"skopeo copy docker-archive:{place.archive(VERSION)} oci-archive:\\$(IMAGE)"
         command = PUBLISH.replace("registry.example.org/team", f"{host}/Team/").strip()
-        # Skip the Make target check-released. It requires all public names to be recorded as
-        # released, and names that were added since the last release are not recorded yet.
-        command += " --old-file=check-released"
         run("bash", "-ec", f'{command} DOWNLOADS={url} PLAIN_HTTP=1 BUILD_IMAGE="{build}"')
         tagged = f"{host}/team/{NAME}:{VERSION}"
         found = run("skopeo", "inspect", "--tls-verify=false", f"docker://{tagged}")

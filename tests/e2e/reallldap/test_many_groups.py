@@ -1,4 +1,4 @@
-"""Takes a person in many groups to 0.12.3 and back, with a real API server and lldap.
+"""Upgrades a person in many groups from 0.12.3, with a real API server and lldap.
 
 Release 0.12.3 adds a digest to her record of grants at each resync. If LLDAP_DATABASES names
 MariaDB, the tests use that database, and let 0.12.3 fill the attribute to its limit.
@@ -14,8 +14,7 @@ from prometheus_client.parser import text_string_to_metric_families
 
 from controller.access.grants import parse_record
 from controller.api.names import GRANTS_ATTRIBUTE, RECONCILE_AT_ANNOTATION
-from tests.compat.released.commits import COMMITS, NO_HISTORY, unpack
-from tests.compat.upgrade.releases import PRODUCT
+from tests.compat.upgrade.releases import variables_to_run
 from tests.e2e.reallldap.installation import Installation
 from tests.e2e.reallldap.servers import SERVERS, needs_servers
 from tests.support.docpages import DOCS, blocks
@@ -43,12 +42,7 @@ def site(installed_plane, tmp_path):
 
 @pytest.fixture
 def old_release(tmp_path):
-    """Return the variables that make the operator's process run the code of 0.12.3."""
-    folder = tmp_path / "old-code"
-    folder.mkdir()
-    if not unpack(COMMITS["0.12.3"], list(PRODUCT), folder):
-        pytest.skip(NO_HISTORY)
-    return {"PYTHONPATH": str(folder), "PYTHONSAFEPATH": "1"}
+    return variables_to_run("0.12.3", tmp_path)
 
 
 def groups(site):
@@ -171,19 +165,20 @@ def test_advice_for_the_upgrade_ends_memberships_that_0_12_3_kept(
     wait_until(lambda: not kept_members(installed_plane), "no group keeps a member", SECONDS)
 
 
-def test_record_that_0_12_3_filled_is_repaired_and_survives_rollback(site, old_release, tmp_path):
-    expected = give_grants(site, GRANTS)
-    whole = record(site)
-
-    with site.configured(**old_release):
-        wait_until(lambda: digests(site), "0.12.3 adds digests", SECONDS)
-        if SERVER.endswith("mariadb"):
-            fill_record(site)
-            site.group("new")
-            site.membership("ann", "new")
-            site.wait("LldapMembership", "ann-new", "Refused")
-        assert groups(site) == expected
-        assert {each for each in whole if not each.startswith("author ")} <= set(record(site))
+def test_record_that_0_12_3_filled_is_repaired(site, old_release, tmp_path):
+    # 0.12.5 writes the first record, which has all authors and which 0.12.3 can read.
+    with site.configured(**variables_to_run("0.12.5", tmp_path)):
+        expected = give_grants(site, GRANTS)
+        whole = record(site)
+        with site.configured(**old_release):
+            wait_until(lambda: digests(site), "0.12.3 adds digests", SECONDS)
+            if SERVER.endswith("mariadb"):
+                fill_record(site)
+                site.group("new")
+                site.membership("ann", "new")
+                site.wait("LldapMembership", "ann-new", "Refused")
+            assert groups(site) == expected
+            assert {each for each in whole if not each.startswith("author ")} <= set(record(site))
 
     site.group("new")
     site.membership("ann", "new")

@@ -68,7 +68,7 @@ def test_real_lldap_accepts_compressed_request_and_long_token(real_server, on_ma
         group = client.create_group_with_details(f"{number} {'x' * 200}")
         client.add_user_to_group("admin", group.id)
     assert len(session.renew().headers["Authorization"]) > 2**14
-    assert len(client.own_groups()) > 120
+    assert len(client.own_group_uuids()) > 120
     transport.close()
 
 

@@ -10,7 +10,6 @@ from controller.commands.servers import Servers
 from informers import ConnectionFailed
 from informers.transport import RawResponse
 from sandbox.apiserver.transport import InProcessTransport
-from tests.support.clock import FakeClock
 from tests.support.commandline import BedServers, run_on
 from tests.support.setups import bed_for, with_both_setups
 
@@ -35,12 +34,12 @@ def send(method, responses):
             raise response
         return response
 
-    clock = SimpleNamespace(now=FakeClock().now, wait=lambda _, seconds: pauses.append(seconds))
+    clock = SimpleNamespace(wait=lambda _, seconds: pauses.append(seconds))
     transport = RetryingTransport(SimpleNamespace(request=request), clock)
     return transport.request(method, "/api", timeout=8).status, pauses
 
 
-DATED = refusal(429, "Mon, 05 Jan 2026 10:00:07 GMT", Date="Mon, 05 Jan 2026 10:00:00 GMT")
+DATED = refusal(429, "Mon, 05 Jan 2015 10:00:07 GMT")
 
 
 @pytest.mark.parametrize("method", ["GET", "POST", "PUT", "PATCH", "DELETE"])
@@ -48,7 +47,7 @@ DATED = refusal(429, "Mon, 05 Jan 2026 10:00:07 GMT", Date="Mon, 05 Jan 2026 10:
     ("refusals", "status", "pauses"),
     [
         pytest.param([refusal(429, 2), refusal(429, 3)], 200, [2, 3], id="seconds"),
-        pytest.param([DATED], 200, [7], id="a date"),
+        pytest.param([DATED], 200, [0], id="a past date"),
         pytest.param([refusal(429)], 200, [1], id="no header"),
         pytest.param([refusal(429, "soon")], 200, [1], id="an invalid header"),
         pytest.param([refusal(429, 0)] * 6, 429, [0] * 5, id="too many refusals"),

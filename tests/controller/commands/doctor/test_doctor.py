@@ -3,14 +3,11 @@
 import socketserver
 import ssl
 import threading
-from argparse import Namespace
 
 import pytest
 
 from controller.api import GROUP, INSTANCE_LABEL, KINDS, LLDAP_GROUP, LLDAP_USER
 from controller.api.names import GRANTS_ATTRIBUTE, OWNER_ATTRIBUTE, RECYCLE_BIN_ATTRIBUTE
-from controller.commands.doctor import run_doctor
-from controller.configuration.config import detect
 from controller.configuration.values import server_context
 from controller.process.clock import SystemClock
 from lldap import Session
@@ -66,17 +63,6 @@ def test_doctor_exits_1_for_action_finding_only_with_strict_flag(doctor_bed):
     doctor_bed.user("unserved")
     assert [doctor_bed.doctor(flags)[0] for flags in ([], ["--strict"])] == [0, 1]
     assert doctor_bed.doctor([])[1].startswith("ACTION  LldapUser team-a/unserved: ")
-
-
-def test_run_doctor_accepts_call_signature_of_releases_before_0_5(doctor_bed):
-    said, environ = [], {k: v for k, v in doctor_bed.environ.items() if k != "POD_NAMESPACE"}
-    call = {"arguments": Namespace(), "environ": environ, "detected": detect({}, terminal=False)}
-    call["detected"]["pod_namespace"] = "detected"
-    assert run_doctor(*call.values(), said.append) == 0
-    assert "ok      passwords: lldap speaks OPAQUE 0.7" in said
-    assert "namespace detected" in said[0]
-    call["arguments"].lldap_url = "http://127.0.0.1:1"
-    assert run_doctor(**call, say=said.append) == 1
 
 
 # --- Faults in lldap, the cluster or the settings ----------------------------------------------

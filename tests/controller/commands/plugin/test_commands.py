@@ -46,7 +46,7 @@ class PluginBed:
         self.folder = folder
         self.bed = Bed()
         moved_in(self.bed)
-        self.cluster = Cluster(secret(), service(), folder="one-admin")
+        self.cluster = Cluster(secret(), service(), folder="setups/one-admin")
         self.cluster.container["env"] += [
             {"name": "LLDAP_CLUSTER_ID", "value": CLUSTER},
             {"name": "LLDAP_PASSWORD_HASH_KEY_FILE", "value": ""},

@@ -15,7 +15,7 @@ from lldap import Client, Mirror
 FOLDER = Path(reconcilers.__file__).parent
 READS = {
     Client: """account_states find_group_by_name find_user_by_email group group_without_members
-        needs_photo_for_state object_classes own_group_uuids own_groups photo_bytes read_directory
+        needs_photo_for_state object_classes own_group_uuids photo_bytes read_directory
         read_directory_without_photos schema user user_groups user_with_groups""",
     Mirror: """age attribute email_owner generation group group_by_name groups groups_by_index
         groups_of has_members holders loaded member members schema server_uuid user user_with_groups

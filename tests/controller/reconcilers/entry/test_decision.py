@@ -6,7 +6,7 @@ import pytest
 
 from controller.api.names import OWNER_ATTRIBUTE
 from controller.api.reasons import Reason
-from controller.kubernetes.resource import Resource
+from controller.harness import Resource
 from controller.ownership.ownerattribute import Invitation
 from controller.reconcilers.entry.decision import DeletionFacts, decide_deletion
 from lldap import User

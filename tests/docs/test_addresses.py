@@ -1,17 +1,12 @@
-"""Tests that the pages and headings which released messages, alerts and manifests name still exist.
-
-People keep a copy of a manifest, or run an earlier release, long after the manual has changed.
-"""
+"""Tests that the pages and headings which messages, alerts and manifests name exist."""
 
 import ast
 import re
 
 import pytest
 
-from tests.compat.released.commits import NO_HISTORY, RELEASES, unpack
 from tests.support.docpages import ROOT, anchors
 
-SHIPPED = ["controller", "deploy"]
 # An address is a path, either with an anchor or after a heading in quotation marks.
 ADDRESS = re.compile(
     r'(?:"(?P<heading>[^"\n]+)" in )?(?P<path>(?<![\w/])docs/[\w/-]+\.(?:md|yaml))'
@@ -45,22 +40,10 @@ def exists(address):
     return not address["anchor"] or address["anchor"] in anchors(page)
 
 
-def assert_addresses_exist(folder):
-    addresses = list(addresses_in(folder))
+def test_addresses_in_current_messages_and_manifests_exist():
+    addresses = list(addresses_in(ROOT))
     assert len(addresses) > 20
     assert sorted({address[0] for address in addresses if not exists(address)}) == []
-
-
-def test_addresses_in_current_messages_and_manifests_exist():
-    assert_addresses_exist(ROOT)
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("commit", [commit for _, commit in RELEASES])
-def test_addresses_in_released_messages_and_manifests_still_exist(commit, tmp_path):
-    if not unpack(commit, SHIPPED, tmp_path):
-        pytest.skip(NO_HISTORY)
-    assert_addresses_exist(tmp_path)
 
 
 @pytest.mark.parametrize(
