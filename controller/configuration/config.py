@@ -162,7 +162,7 @@ class Config:
         values.choice(Adoption),
         "Whether objects may adopt existing accounts and groups that have no owner: `Always`, "
         "`IfUnprivileged`, `Never`.",
-        default=Adoption.IF_UNPRIVILEGED.value,
+        default=Adoption.NEVER.value,
     )
     lldap_allow_unmanaged_references: bool = setting(
         values.boolean,
@@ -248,7 +248,7 @@ class Config:
         "Whether a person's account is created again after somebody deleted it in lldap. An "
         "account with `Generate` or `Manage` always is, and so are all in a new lldap. If false, "
         "a new object does not enable a disabled account either.",
-        default="true",
+        default="false",
         refuses_near_names=False,
     )
     lldap_poll_seconds: float = setting(

@@ -27,7 +27,7 @@ class Settings:
     default_cluster: str | None = None
     """The id that this cluster has without LLDAP_CLUSTER_ID, or None if it cannot be read."""
     dead_clusters: frozenset[str] = frozenset()
-    adoption: Adoption = Adoption.IF_UNPRIVILEGED
+    adoption: Adoption = Adoption.NEVER
     allow_unmanaged_references: bool = False
     require_attribute_schema: bool = True
     namespaces: frozenset[str] | None = None
@@ -45,7 +45,7 @@ class Settings:
 
     None means that the window is `deletion_delay_seconds`.
     """
-    recreate_deleted_accounts: bool = True
+    recreate_deleted_accounts: bool = False
     deployment: str | None = None
     """The namespace/name of the operator's Deployment for use in messages, or None if unknown."""
 

@@ -17,10 +17,12 @@ a resync. The methods that apply and read objects are inherited from `Kubectl` i
 import functools
 import os
 import random
+from dataclasses import fields
 from pathlib import Path
 
 from controller.api import KINDS
 from controller.configuration.settings import Settings
+from controller.configuration.values import Adoption
 from controller.operator import Dependencies, Operator
 from controller.telemetry.events import EventRecorder
 from controller.telemetry.metrics import Metrics
@@ -47,6 +49,15 @@ CLUSTER = "cluster-1"
 NAMESPACES = ("lldap-system", "team-a", "team-b")
 # These are the lldap operations that the operator's periodic health check sends.
 CHECK = ("user", "group")
+# A bed has these settings unless its test names others. With them, an object adopts, creates and
+# deletes at once, so that a test of another subject needs no invitation and no wait.
+AT_ONCE = {
+    "adoption": Adoption.IF_UNPRIVILEGED,
+    "recreate_deleted_accounts": True,
+    "recycle_bin_seconds": 0.0,
+}
+# `Bed(**SHIPPED)` has the defaults of an installation that sets nothing but lldap's address.
+SHIPPED = {each.name: each.default for each in fields(Settings) if each.name in AT_ONCE}
 
 
 @functools.cache
@@ -96,7 +107,7 @@ class Bed(Kubectl):
     With `installed=True`, the operator has only the permissions of its shipped Roles, and the API
     server enforces the shipped admission policies. With `whole_seconds=True`, lldap stores
     timestamps without fractions of a second. `seed` seeds the random number generators. Other
-    keyword arguments set fields of the operator's `Settings`.
+    keyword arguments set fields of the operator's `Settings`, on top of `AT_ONCE`.
     """
 
     # The operator's requests appear under this name in lldap's log.
@@ -169,6 +180,7 @@ class Bed(Kubectl):
                 "cluster": CLUSTER,
                 "own_user": "admin",
                 "virtual_group_namespace": "lldap-system",
+                **AT_ONCE,
                 **self._settings,
                 **options.pop("settings", {}),
             }
