@@ -94,14 +94,18 @@ class LiveSuccessors:
         namespace, _, name = key.partition("/")
         if not _KEY.fullmatch(key) or not self._settings.watches(namespace):
             return None
+        found = self._read(kind, namespace, name, lldap_name)
+        return key if found and not excludes(found) else None
+
+    def _read(self, kind: Kind, namespace: str, name: str, lldap_name: str) -> Resource | None:
+        """Return the object from the API server if it is living and names `lldap_name`."""
         try:
             found = Resource(self._kube.get(kind.kind, namespace, name))
         except StatusError as error:
             if error.kind is not StatusKind.NOT_FOUND:
                 raise
             return None
-        claims = self._is_living(found) and lldap_name_of(found) == lldap_name
-        return key if claims and not excludes(found) else None
+        return found if self._is_living(found) and lldap_name_of(found) == lldap_name else None
 
     def find_in(
         self,
@@ -114,7 +118,9 @@ class LiveSuccessors:
         """Return the key of an object in `namespace` that may take over `lldap_name`, or None.
 
         The deletion became due `overdue_seconds` ago. An earlier list from the API server is reused
-        only if it was read after that moment, because an older list could miss a successor.
+        only if it was read after that moment, because an older list could miss a successor. A
+        listed object is read once more, because it may have been deleted since. It could even be
+        the entry's own deleted object, and the lock-out would then wait for nothing.
 
         `excludes` is applied only to an object that the informer cache has with this name in lldap.
         """
@@ -127,7 +133,9 @@ class LiveSuccessors:
                 listed = self._lists[scope] = self._list(*scope)
         for name in listed.names.get(lldap_name, ()):
             cached = self._cache.get(kind, namespace, name)
-            if cached is None or lldap_name_of(cached) != lldap_name or not excludes(cached):
+            if cached is not None and lldap_name_of(cached) == lldap_name and excludes(cached):
+                continue
+            if (found := self._read(kind, namespace, name, lldap_name)) and reserves_name(found):
                 return f"{namespace}/{name}"
         return None
 
