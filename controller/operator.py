@@ -52,6 +52,7 @@ from controller.reconcilers.assembly import Reconcilers
 from controller.reconcilers.common.dependencies import SharedDependencies
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.drift import UndoneChanges
+from controller.reconcilers.common.namespaces import NamespaceCheck
 from controller.reconcilers.common.telemetry import Telemetry
 from controller.reconcilers.login.binding import strong_password
 from controller.telemetry.events import EventRecorder
@@ -183,6 +184,7 @@ class Operator:
             signer=signer,
             pending=self.pending,
             guard=self._guard,
+            namespaces=NamespaceCheck(self.kube, self.queues, deps.clock),
             rate_limiter=self.rate_limiter,
             telemetry=Telemetry(
                 deps.events,
@@ -251,6 +253,7 @@ class Operator:
         deps = self._deps
 
         def after_refresh() -> None:
+            self.reconcilers.recent_deletions.read_lldap_once(self.mirror)
             add_object_classes(deps.settings, client)
             try:
                 server_key.refresh()
@@ -379,6 +382,8 @@ class Operator:
                 gone=partial(self._forget, kind.kind),
             )
             self.informers[kind.kind].add_handler(handler)
+        for kind in (LLDAP_USER, LLDAP_GROUP):
+            self.informers[kind.kind].add_handler(self.reconcilers.recent_deletions)
         included = IncludedUserHandler(cache, self.queues, self.directory.mirror)
         self.informers[LLDAP_USER.kind].add_handler(included)
         self.secrets.add_handler(SecretHandler(cache, self.queues))

@@ -233,13 +233,15 @@ class Reason(enum.StrEnum):
         (
             "The object would change a privileged account, or add a member to a built-in group, "
             "from a namespace that the group does not allow. Or it names the operator's own "
-            "account."
+            "account. A deleted object stays Terminating with this reason if the account or "
+            "membership that it would delete is protected."
         ),
         (
             "Leave the group out, or use another account. An admin can add the namespace to "
             "`spec.allowedNamespaces` of the built-in group's LldapGroup, but anyone who may write "
             "lldap objects there then gets that group's rights, such as those of an admin. "
-            "No object can manage the operator's own account."
+            "No object can manage the operator's own account. To finish a deletion, remove the "
+            "person from the built-in group in lldap, or set `deletionPolicy: Retain`."
         ),
         (LLDAP_USER, LLDAP_MEMBERSHIP),
     )

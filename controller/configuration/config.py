@@ -218,12 +218,14 @@ class Config:
         default="0",
         refuses_near_names=False,
     )
-    lldap_recycle_bin_seconds: float = setting(
+    lldap_recycle_bin_seconds: float | None = setting(
         values.seconds,
-        "How long a deleted account or group stays in the recycle bin, such as `7d`. After the "
+        "How long every deleted account or group stays in the recycle bin, such as `7d`. After the "
         "deletion delay an account there is disabled, and a group loses its name and members. "
-        "Applying its object again restores it. 0 is no recycle bin.",
-        default="0",
+        "Applying its object again restores it. 0 makes every deletion final. If this is not set, "
+        "only a mass deletion goes to the recycle bin, for seven days and with a deletion delay of "
+        "at least five minutes.",
+        shown="only mass deletions",
         refuses_near_names=False,
     )
     lldap_mass_deletion_threshold: int = setting(

@@ -89,7 +89,7 @@ def _alive_and_dead(cluster: str | None, dead: tuple[str, ...]) -> Iterator[Mist
         )
 
 
-def _guard_with_bin(threshold: int, delay: float, period: float) -> Iterator[Mistake]:
+def _guard_with_bin(threshold: int, delay: float, period: float | None) -> Iterator[Mistake]:
     if threshold and not (delay and period):
         yield Mistake(
             "LLDAP_MASS_DELETION_THRESHOLD",
@@ -167,7 +167,7 @@ def misspellings(
     """Find the `LLDAP_*` environment variables whose name is very close to a name in `known`.
 
     Yield the intended name and a mistake for each. An unnoticed typo can be dangerous. With
-    `LLDAP_ADOPTON=Never`, for example, objects could still adopt existing accounts.
+    `LLDAP_RECYCLE_BIN_SECOND=7d`, for example, a single deletion would still be final.
 
     Names that end in `_PORT` are skipped. Kubernetes sets such variables for Services.
     """

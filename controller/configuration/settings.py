@@ -12,6 +12,7 @@ from lldap.names import user_key
 # A Deployment's Pod is named DEPLOYMENT-HASH-RANDOM. Both suffixes consist of these characters.
 _SUFFIX = "-[bcdfghjklmnpqrstvwxz2456789]"
 _POD_NAME = re.compile(f"(.+){_SUFFIX}{{5,10}}{_SUFFIX}{{5}}")
+_MASS_BIN_SECONDS = 7 * 86_400.0
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -37,7 +38,13 @@ class Settings:
     ldap_url: str | None = None
     base_dn: str | None = None
     deletion_delay_seconds: float = 0.0
-    recycle_bin_seconds: float = 0.0
+    recycle_bin_seconds: float | None = None
+    """How long every deleted entry stays in the recycle bin. With 0, every deletion is final.
+
+    None means that only a mass deletion goes to the recycle bin.
+    """
+    shortest_mass_delay_seconds: float = 300.0
+    """The shortest deletion delay of a mass deletion while `recycle_bin_seconds` is None."""
     mass_deletion_threshold: int = 0
     mass_deletion_scope: MassDeletionScope = MassDeletionScope.CLUSTER
     mass_deletion_seconds: float | None = None
@@ -84,6 +91,21 @@ class Settings:
             recreate_deleted_accounts=config.lldap_recreate_deleted_accounts,
             deployment=_deployment(config),
         )
+
+    @property
+    def recycles_mass_deletions(self) -> bool:
+        """Whether a mass deletion goes to the recycle bin while other deletions are final."""
+        return self.recycle_bin_seconds is None
+
+    @property
+    def seconds_in_bin(self) -> float:
+        """How long an account or group stays in the recycle bin if it is put there now."""
+        return _MASS_BIN_SECONDS if self.recycle_bin_seconds is None else self.recycle_bin_seconds
+
+    def delay_seconds(self, *, in_bin: bool) -> float:
+        """Return the deletion delay of an entry that goes to the recycle bin, or of a final one."""
+        is_mass = in_bin and self.recycles_mass_deletions
+        return max(self.deletion_delay_seconds, self.shortest_mass_delay_seconds if is_mass else 0)
 
     def watches(self, namespace: str) -> bool:
         """Return whether the operator watches the objects in `namespace`."""

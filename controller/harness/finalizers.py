@@ -32,6 +32,14 @@ class StaleObject(Exception):  # noqa: N818 - an expected situation, so no Error
     """
 
 
+class TooEarly(StaleObject):
+    """The reconcile must be repeated after `seconds`, because related changes may still arrive."""
+
+    def __init__(self, seconds: float) -> None:
+        super().__init__()
+        self.seconds = seconds
+
+
 def should_process_deletion(resource: Resource, finalizer: str) -> bool:
     """Return whether the object is being deleted and still has this finalizer."""
     return resource.deleting and finalizer in resource.finalizers

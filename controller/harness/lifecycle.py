@@ -15,6 +15,7 @@ from controller.harness.conditions import is_ready, ready_of
 from controller.harness.finalizers import (
     ObjectGone,
     StaleObject,
+    TooEarly,
     ensure_finalizer,
     remove_finalizer,
     reread,
@@ -278,6 +279,8 @@ class Harness(Generic[C]):
             return work()
         except ObjectGone:
             return DONE
+        except TooEarly as early:
+            return Result(requeue_after=early.seconds)
         except (StaleObject, NotLeader):
             return LATER
         except ApiFailure as error:

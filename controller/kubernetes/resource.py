@@ -54,6 +54,11 @@ def expiry_of(resource: Resource) -> datetime.datetime | None:
     return parse_expiry(resource.spec.get("expiresAt"))
 
 
+def deleted_at(resource: Resource) -> datetime.datetime | None:
+    """Return the object's deletionTimestamp, or None if the object is not being deleted."""
+    return parse_expiry(resource.metadata.get("deletionTimestamp"))
+
+
 def has_expired(resource: Resource, now: datetime.datetime) -> bool:
     """Return whether spec.expiresAt of an LldapUser or LldapMembership has been reached."""
     expiry = expiry_of(resource)

@@ -5,8 +5,8 @@ entry stays in lldap without an owner. The attribute is a list that can have the
 
 - The last owner attribute of a retained entry, so that the same namespace can adopt it again.
 - `email <address>`: the last spec.email of a retained account.
-- `deleted-at <time>`: when the object of a retained entry was deleted. The guard against mass
-  deletion reads this time. It is recorded only while that guard is on.
+- `deleted-at <time>`: when the object of a retained entry was deleted. The operator reads
+  this time to recognise a mass deletion.
 - `taken-from <namespace>`: the account was adopted from that namespace without an invitation.
   This matters because the account's previous user may still have a refresh token.
 - `from-cluster <id>`: the previous cluster, if the account was taken from a namespace of the same

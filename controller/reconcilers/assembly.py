@@ -52,6 +52,7 @@ class Reconcilers:
             queues=deps.queues,
             telemetry=deps.telemetry,
         )
+        self.recent_deletions = entry.deletion.recent
         self.cache_view = access.cache_view
         self._memories = (
             deps.pending,

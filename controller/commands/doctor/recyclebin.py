@@ -12,7 +12,8 @@ from controller.commands.checks.owners import describe_coming_loss, label_of
 from controller.commands.cluster.installers import how_to_get_guards
 from controller.commands.doctor.findings import DoctorFindings
 from controller.commands.doctor.inventory import Inventory
-from controller.commands.terminal.text import join_names, name_or_placeholder
+from controller.commands.terminal.text import duration, join_names, name_or_placeholder
+from controller.configuration.settings import Settings
 from controller.kubernetes.resource import reserves_name
 from controller.login.record import read_record
 from controller.ownership.entries import Entry, is_built_in, kind_of, name_of
@@ -82,7 +83,7 @@ def check_recycle_bin(site: Inventory, findings: DoctorFindings) -> None:
         if (other := recycle_state(entry)) and other.owner_attr.instance != settings.instance:
             fix = "the operator there restores or deletes it"
             findings.note(_SUBJECT, describe_stay(entry, other), fix)
-    if settings.recycle_bin_seconds and not any(map(recycle_state, site.entries)):
+    if settings.seconds_in_bin and not any(map(recycle_state, site.entries)):
         findings.ok(_SUBJECT, "it is empty")
 
 
@@ -172,9 +173,7 @@ def check_deletion_policies(site: Inventory, findings: DoctorFindings) -> None:
     if not settings.mass_deletion_threshold:
         found = "no guard holds a mass deletion"
         if doomed:
-            harm = "destroy the passwords or memberships of"
-            harm = harm if settings.recycle_bin_seconds else "delete for good"
-            found += f", so a mistaken prune would {harm} {join_names(doomed)}"
+            found += f", so a mistaken prune would {_describe_harm(settings, join_names(doomed))}"
         # `adopt` writes `deletionPolicy: Delete` only while the guard against mass deletion is on.
         # An adopted entry with that policy suggests that the guard was switched off later, perhaps
         # by accident during an upgrade.
@@ -193,3 +192,12 @@ def check_deletion_policies(site: Inventory, findings: DoctorFindings) -> None:
             f"these have none, so deleting their files leaves them in lldap: {join_names(silent)}",
             f"{edit}, and apply the files",
         )
+
+
+def _describe_harm(settings: Settings, names: str) -> str:
+    """Return a phrase that says what a mass deletion does to these entries if no guard holds it."""
+    if not settings.seconds_in_bin:
+        return f"delete for good {names}"
+    delay = settings.delay_seconds(in_bin=True)
+    unless = f", unless it is undone within {duration(delay)}" if delay else ""
+    return f"destroy the passwords or memberships of {names}{unless}"

@@ -14,6 +14,7 @@ from controller.api.names import OPERATOR_ATTRIBUTES
 from controller.api.user import USER_MODEL_FIELDS
 from controller.commands.plan.result import FieldChange, GroupChange, PlannedAction, PlannedChange
 from controller.commands.terminal.text import duration
+from controller.configuration.settings import Settings
 from controller.ownership.losses import describe_loss
 from controller.ownership.ownerattribute import OwnerAttribute, parse_owner
 from controller.ownership.recyclestate import recycle_state
@@ -28,12 +29,11 @@ _E = TypeVar("_E", User, Group)
 
 
 def diff_lldap(
-    before: Snapshot, after: Snapshot, sets_password: Callable[[User], bool], delay: float
+    before: Snapshot, after: Snapshot, sets_password: Callable[[User], bool], settings: Settings
 ) -> Iterator[PlannedChange]:
     """Yield plan entries for the users and groups, and for the created or deleted attributes.
 
     The entry of an unchanged user or group is empty. The operator's own attributes get no entry.
-    `delay` is the deletion delay in seconds.
     """
     members = Counter(key for each in before.group_ids_by_user.values() for key in each)
     for old, new in _pairs(before.users.values(), after.users.values()):
@@ -42,16 +42,16 @@ def diff_lldap(
             _add_groups(entry, _groups_of(before, old), _groups_of(after, new))
             yield entry
         elif old is not None:
-            yield _removal("user", old, new, 0, delay)
+            yield _removal("user", old, new, 0, settings)
     for was, now in _pairs(before.groups.values(), after.groups.values()):
         if now is not None and not recycle_state(now):
             yield _group_entry(was, now)
         elif was is not None:
-            yield _removal("group", was, now, members[was.id], delay)
+            yield _removal("group", was, now, members[was.id], settings)
     yield from _diff_schemas(before, after)
 
 
-def _removal(word: str, old: _E, new: _E | None, members: int, delay: float) -> PlannedChange:
+def _removal(word: str, old: _E, new: _E | None, members: int, settings: Settings) -> PlannedChange:
     """Return the plan entry for a user or group that ends up deleted or in the recycle bin."""
     state = recycle_state(old)
     name = state.name if state else old.id if isinstance(old, User) else old.display_name
@@ -62,6 +62,7 @@ def _removal(word: str, old: _E, new: _E | None, members: int, delay: float) -> 
     if new and (now := recycle_state(new)) and now.held and not (state and state.held):
         steps += [HELD, describe_loss(old, members, "then")]
     elif not state:
+        delay = settings.delay_seconds(in_bin=new is not None)
         steps.append(
             describe_loss(old, members, f"after {duration(delay)}" if delay else "at once")
         )

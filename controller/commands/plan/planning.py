@@ -214,7 +214,7 @@ def _find_changes(
             before,
             after,
             lambda u: simulation.passwords.was_set(u) and u.id not in unseen,
-            settings.deletion_delay_seconds,
+            settings,
         ),
         *diff_objects(staging),
         *prolonged_privileges(before, after, staging.before.values(), objects),

@@ -77,13 +77,14 @@ class Simulation:
         self.warnings = events.notes
         self._cluster = cluster
         self._clock = clock
-        # Turn off the deletion delay and the rate limit for deletions, because they affect only the
-        # timing of a change. If the guard against mass deletion is on, keep a delay of one second,
-        # so that the guard counts all deletions before the first account is locked out.
+        # Turn off the deletion delays and the rate limit for deletions, because they affect only
+        # the timing of a change. If the guard against mass deletion is on, keep a delay of one
+        # second, so that the guard counts all deletions before the first account is locked out.
         # Ignore the configured LDAP object classes, because they do not depend on any manifest.
         settings = replace(
             sources.settings,
             deletion_delay_seconds=1 if sources.settings.mass_deletion_threshold else 0,
+            shortest_mass_delay_seconds=0,
             mass_deletion_seconds=sources.settings.deletion_delay_seconds,
             user_object_classes=(),
             group_object_classes=(),

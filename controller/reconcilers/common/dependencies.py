@@ -15,6 +15,7 @@ from controller.ownership.ratelimiter import DeletionRateLimiter
 from controller.ownership.signature import Signer
 from controller.process.clock import Clock
 from controller.reconcilers.common.directory import LiveDirectory
+from controller.reconcilers.common.namespaces import NamespaceCheck
 from controller.reconcilers.common.telemetry import Telemetry
 from controller.watching.queues import Queues
 from lldap.passwords import Passwords
@@ -42,5 +43,6 @@ class SharedDependencies:
     signer: Signer
     pending: PendingStatuses
     guard: UninstallGuard
+    namespaces: NamespaceCheck
     rate_limiter: DeletionRateLimiter
     telemetry: Telemetry

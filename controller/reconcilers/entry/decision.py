@@ -69,6 +69,11 @@ class DeletionFacts:
     says_retain: bool = False
     """Whether the spec explicitly sets deletionPolicy to Retain."""
     has_recycle_bin: bool = False
+    """Whether LLDAP_RECYCLE_BIN_SECONDS sends every deleted account or group to the recycle bin."""
+    is_mass_deletion: bool = False
+    """Whether that variable is not set, and the object was deleted together with many others."""
+    unsettled_seconds: float = 0.0
+    """How long it may still take to know `is_mass_deletion`, because more deletions may follow."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -87,6 +92,10 @@ class Deletion:
     """The reason and message to report if the entry is left alone, or None to report nothing."""
     waits_for: tuple[Resource, ...] = ()
     """The paused or dry-run objects that the deletion has to wait for."""
+    unsettled_seconds: float = 0.0
+    """How long a final deletion has to wait before it is decided again."""
+    waits_for_admin: str = ""
+    """The message with which the object stays Terminating until an admin acts, or ""."""
 
 
 def decide_deletion(facts: DeletionFacts) -> Deletion:
@@ -100,16 +109,7 @@ def decide_deletion(facts: DeletionFacts) -> Deletion:
         return Deletion(entry, DeletionAction.IGNORE, refusal=refusal)
     leave = "" if facts.says_retain else f"leave {name} in lldap"
     if facts.protecting_groups:
-        why = (
-            f"it is in a built-in group of lldap ({', '.join(facts.protecting_groups)}), and this "
-            f"namespace may not change it. To end its login, {webui.delete_entry('Users', 'it')}"
-        )
-        refusal = (Reason.PROTECTED_ACCOUNT, why)
-        waits_for = facts.suspended_groups
-        description = _waiting(waits_for) or leave
-        return Deletion(
-            entry, DeletionAction.PROTECT, description, refusal=refusal, waits_for=waits_for
-        )
+        return _protect(facts, leave)
     if facts.successor is not None:
         description = f"hand {name} over to {facts.successor.key}"
         return Deletion(entry, DeletionAction.TRANSFER, description, facts.successor)
@@ -118,11 +118,45 @@ def decide_deletion(facts: DeletionFacts) -> Deletion:
         return Deletion(entry, DeletionAction.RETAIN, description)
     action, description = (
         (DeletionAction.RECYCLE, f"move {name} to the recycle bin")
-        if facts.has_recycle_bin
+        if facts.has_recycle_bin or facts.is_mass_deletion
         else (DeletionAction.DELETE, f"delete {name}")
     )
     waits_for = facts.suspended_successors
-    return Deletion(entry, action, _waiting(waits_for) or description, waits_for=waits_for)
+    return Deletion(
+        entry,
+        action,
+        _waiting(waits_for) or description,
+        waits_for=waits_for,
+        unsettled_seconds=facts.unsettled_seconds,
+    )
+
+
+def _protect(facts: DeletionFacts, leave: str) -> Deletion:
+    """Keep an account that a built-in group protects, and wait if its object would delete it.
+
+    Without the wait, kubectl would report the deletion of an admin who can still log in.
+    """
+    name = describe_entry(facts.entry)
+    groups = ", ".join(facts.protecting_groups)
+    why = f"is in a built-in group of lldap ({groups}), and this namespace may not change it"
+    refusal = f"it {why}. To end its login, {webui.delete_entry('Users', 'it')}"
+    description = leave
+    message = ""
+    if not facts.retains and facts.successor is None:
+        description = f"wait until {name} is no longer in {groups}"
+        message = (
+            f"{name} {why}, so its login stays as it is. To delete the account, "
+            f"{webui.remove_from_group(str(facts.entry.id))}. To keep the account, set "
+            "deletionPolicy: Retain"
+        )
+    return Deletion(
+        facts.entry,
+        DeletionAction.PROTECT,
+        _waiting(facts.suspended_groups) or description,
+        refusal=(Reason.PROTECTED_ACCOUNT, refusal),
+        waits_for=facts.suspended_groups,
+        waits_for_admin=message,
+    )
 
 
 def _waiting(suspended: tuple[Resource, ...]) -> str:

@@ -11,8 +11,9 @@ from controller.api import DeletionPolicy
 from controller.api.reasons import Reason
 from controller.configuration.settings import Settings
 from controller.harness import Resource, StaleObject, fail, reread, seconds_since
+from controller.harness.finalizers import TooEarly
 from controller.kubernetes.client import Kube
-from controller.kubernetes.resource import can_inherit, is_suspended
+from controller.kubernetes.resource import can_inherit, deleted_at, is_suspended
 from controller.ownership.adoption import AdoptionState
 from controller.ownership.entries import Entry, describe_entry, is_built_in, kind_of
 from controller.ownership.ownerattribute import OwnerOrigin
@@ -34,6 +35,7 @@ from controller.reconcilers.entry.decision import (
     decide_deletion,
 )
 from controller.reconcilers.entry.owners import OwnerWriter
+from controller.reconcilers.recyclebin.recentdeletions import RecentDeletions
 from controller.reconcilers.recyclebin.recyclebin import RecycleBin
 from controller.telemetry.events import EventReason
 from lldap import Group, Refused, User
@@ -51,6 +53,7 @@ class EntryDeletion:
     directory: LiveDirectory
     owners: OwnerWriter
     bin: RecycleBin
+    recent: RecentDeletions
     ownership: Ownership
     transfers: Transfers
     live_successors: LiveSuccessors
@@ -66,12 +69,26 @@ class EntryDeletion:
 
     def needs_lldap(self, resource: Resource) -> bool:
         """Return whether deleting an LldapGroup must wait for lldap even if no access changes."""
-        return self.is_counted(resource) or not self.stays_without_successor(resource)
+        return not self.stays_without_successor(resource) or self.is_counted(resource)
 
     def is_counted(self, resource: Resource) -> bool:
         """Return whether this deletion must be recorded in lldap, to detect a mass deletion."""
         has_entry = OwnershipStatus(resource.recorded).uuid is not None
-        return bool(self.settings.mass_deletion_threshold) and has_entry
+        is_guarded = bool(self.settings.mass_deletion_threshold)
+        return has_entry and (is_guarded or self.recent.is_needed_for_count(resource))
+
+    def wait_until_settled(
+        self, resource: Resource, ends_access: Callable[[Entry], bool] = lambda _: False
+    ) -> None:
+        """Raise TooEarly if cached data shows a final deletion that may still become one of many.
+
+        This spares lldap a read each time that a long prune extends the wait. Nothing is raised if
+        `ends_access` finds a change in the last spec, because that change must not wait.
+        """
+        if self.recent.judge(resource)[0] and (entry := self.entry_of(resource)):
+            deletion = decide_deletion(self._facts(resource, entry, is_owned=True))
+            if deletion.unsettled_seconds and not ends_access(entry):
+                raise TooEarly(deletion.unsettled_seconds)
 
     def stays_without_successor(self, resource: Resource) -> bool:
         """Return whether the account or group is retained, and is not meant for another object."""
@@ -100,18 +117,19 @@ class EntryDeletion:
     def preview(self, resource: Resource) -> Deletion | None:
         """Return what deleting the object would do, judging by cached data, for a dry run.
 
-        Return None if the object has no account or group.
+        Return None if the object has no account or group. Raises TooEarly like a real deletion.
         """
         entry = self.entry_of(resource)
         if entry is None:
             return None
         deletion = decide_deletion(self._facts(resource, entry, is_owned=True))
+        _raise_if_unsettled(deletion)
         if (
             deletion.action not in {DeletionAction.DELETE, DeletionAction.RECYCLE}
             or deletion.waits_for
         ):
             return deletion
-        delay = self.settings.deletion_delay_seconds
+        delay = self.settings.delay_seconds(in_bin=deletion.action is DeletionAction.RECYCLE)
         loss = self.bin.describe_loss(entry, f"after {delay:g} s" if delay else "at once")
         return replace(deletion, description=f"{deletion.description} ({loss})")
 
@@ -181,6 +199,7 @@ class EntryDeletion:
         groups = filter(None, map(view.mirror.group_by_name, protecting))
         owners = [view.owner(group) for group in groups]
         suspended = tuple(each for each in owners if each is not None and is_suspended(each))
+        unsettled_seconds, is_mass_deletion = self.recent.judge(resource)
         return DeletionFacts(
             entry=entry,
             is_owned=is_owned,
@@ -192,15 +211,20 @@ class EntryDeletion:
             invitation=self.transfers.invitation_to_leave(resource, entry),
             retains=self.ownership.deletion_policy(resource, entry) is DeletionPolicy.RETAIN,
             says_retain=says_retain(resource),
-            has_recycle_bin=self.settings.recycle_bin_seconds > 0,
+            has_recycle_bin=bool(self.settings.recycle_bin_seconds),
+            is_mass_deletion=is_mass_deletion,
+            unsettled_seconds=unsettled_seconds,
         )
 
-    def wait_for_turn(self, resource: Resource, entry: Entry) -> None:
+    def wait_for_turn(self, resource: Resource, deletion: Deletion) -> None:
         """Raise a ReasonedError with reason Deleting if the entry may not be deleted in lldap yet.
 
         The deletion waits for a successor that is paused or in dry-run, for the deletion delay, for
-        the rate limit, and for a successor that is not in the informer cache yet.
+        the rate limit, and for a successor that is not in the informer cache yet. Before all these,
+        it raises TooEarly while more deletions of the namespace may follow.
         """
+        _raise_if_unsettled(deletion)
+        entry = deletion.entry
         delay = self.settings.deletion_delay_seconds
         label = describe_entry(entry)
         loss = self.bin.describe_loss(entry, "then")
@@ -319,7 +343,7 @@ class EntryDeletion:
     def _retain(self, resource: Resource, entry: Entry) -> None:
         invitation = self.transfers.invitation_to_leave(resource, entry)
         heir = next(iter(self.transfers.successor_candidates(resource, entry)), None)
-        self.owners.disown(resource, entry, invitation, self.bin.counted_at(resource), heir)
+        self.owners.disown(resource, entry, invitation, deleted_at(resource), heir)
         self.directory.reread(entry)
         self.bin.enqueue_deleted_with(resource)
         note = f"{describe_entry(entry)} stays in lldap, unmanaged"
@@ -337,6 +361,11 @@ class EntryDeletion:
         note = f"{describe_entry(entry)} was handed over from {resource.key} to {successor.key}"
         for each in (resource, successor):
             self.telemetry.events.normal(each, EventReason.HANDED_OVER, note)
+
+
+def _raise_if_unsettled(deletion: Deletion) -> None:
+    if deletion.unsettled_seconds:
+        raise TooEarly(deletion.unsettled_seconds)
 
 
 def _raise_if_unseen(resource: Resource, entry: Entry, key: str | None) -> None:

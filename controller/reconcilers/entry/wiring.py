@@ -13,6 +13,7 @@ from controller.reconcilers.entry.deletion import EntryDeletion
 from controller.reconcilers.entry.fields import FieldWriter
 from controller.reconcilers.entry.owners import OwnerWriter
 from controller.reconcilers.membership.wiring import AccessDependencies
+from controller.reconcilers.recyclebin.recentdeletions import RecentDeletions
 from controller.reconcilers.recyclebin.recyclebin import RecycleBin
 from controller.reconcilers.recyclebin.restorer import Restorer
 
@@ -94,6 +95,7 @@ def build_entry_dependencies(
         directory=directory,
         owners=owners,
         bin=recycle_bin,
+        recent=RecentDeletions(settings, deps.cache, ownership, deps.queues, deps.clock),
         ownership=ownership,
         transfers=transfers,
         live_successors=LiveSuccessors(

@@ -65,6 +65,7 @@ class GroupDeletion:
         """
         if (group := self._group_of(resource)) and self._revocations(resource):
             self.members.apply(resource, group)
+        self.entries.wait_until_settled(resource)
         retain = self.entries.retains(resource)
         with self.entries.observing(resource) as found:
             for entry in found:
@@ -73,7 +74,7 @@ class GroupDeletion:
                     self._report_built_in(resource, entry, deletion.refusal[1])
                     continue
                 if deletion.action is DeletionAction.DELETE:
-                    self.entries.wait_for_turn(resource, entry)
+                    self.entries.wait_for_turn(resource, deletion)
                 elif deletion.action is DeletionAction.RETAIN:
                     self.warn_of_remaining_access(resource)
                 self.entries.apply(resource, deletion)

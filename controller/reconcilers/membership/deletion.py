@@ -5,7 +5,7 @@ from dataclasses import dataclass
 
 from controller.access.cacheview import CacheView
 from controller.access.generated import is_generated
-from controller.access.specs import says_retain
+from controller.access.specs import says_retain, user_id_of
 from controller.access.verdict import Cause, Decision
 from controller.api import webui
 from controller.api.reasons import Reason
@@ -13,6 +13,7 @@ from controller.harness import Resource, ready_of
 from controller.kubernetes.resource import has_expired
 from controller.reconcilers.common.changes import Change
 from controller.reconcilers.common.handler import Effect
+from controller.reconcilers.common.namespaces import NamespaceCheck
 from controller.reconcilers.common.telemetry import Telemetry
 from controller.reconcilers.membership.applier import MembershipApplier
 from controller.reconcilers.membership.lookup import (
@@ -35,6 +36,7 @@ class MembershipDeletion:
 
     cache_view: Callable[[], CacheView]
     applier: MembershipApplier
+    namespaces: NamespaceCheck
     telemetry: Telemetry
 
     def deletion_effect(self, resource: Resource) -> Effect:
@@ -64,7 +66,14 @@ class MembershipDeletion:
         plan = None if is_generated(resource) else plan_of(view, resource)
         if plan is None:
             return []
-        changed = [] if says_retain(resource) else changed_grants(plan)
+        changed = []
+        if not says_retain(resource):
+            held = held_groups(view, resource)
+            changed = changed_grants(plan) + [
+                Change(f"wait until {user_id_of(resource)} is no longer in {e.group.display_name}")
+                for e in plan.decisions
+                if e.cause is Cause.PROTECTED and e.group.id in held
+            ]
         return [*plan_leaves(plan), *changed, *later_leaves(plan)]
 
     def finalize(self, resource: Resource) -> None:
@@ -112,6 +121,14 @@ class MembershipDeletion:
 
     def _report_staying(self, resource: Resource, decision: Decision) -> None:
         if decision.cause is Cause.PROTECTED:
+            if not says_retain(resource):
+                self.namespaces.wait_for_admin(
+                    resource,
+                    f"{label(resource)} stays, because this namespace may no longer change that "
+                    f"built-in group. To end the membership, "
+                    f"{webui.remove_from_group(user_id_of(resource))}. To keep the membership, set "
+                    "deletionPolicy: Retain",
+                )
             reason = Reason.PROTECTED_ACCOUNT
             self.telemetry.report_left_alone(resource, reason, label(resource), decision.cause)
         elif decision.is_declared and decision.source is not None:

@@ -82,6 +82,9 @@ def build_membership_reconciler(
         telemetry=deps.telemetry,
     )
     deletion = MembershipDeletion(
-        cache_view=access.cache_view, applier=applier, telemetry=deps.telemetry
+        cache_view=access.cache_view,
+        applier=applier,
+        namespaces=deps.namespaces,
+        telemetry=deps.telemetry,
     )
     return reconciler, deletion

@@ -3,6 +3,9 @@
 Deleting an account destroys its password and uuid, which no manifest can bring back. The recycle
 bin makes a mistaken deletion reversible, because applying the object again restores the account.
 
+LLDAP_RECYCLE_BIN_SECONDS sends every deletion there. Without that variable, only a mass deletion
+goes there, which `recentdeletions.py` recognises.
+
 - An *entry* is an account or group in the recycle bin. Its state is stored in its lldap attribute
   kubernetes-recycle-bin, so the state survives a restart of the operator.
 - During the *deletion delay*, the entry works as before. Then the *lock-out* ends its access. An

@@ -17,10 +17,9 @@ from controller.access.specs import has_disabled_address
 from controller.api import LLDAP_GROUP, LLDAP_USER, Kind
 from controller.api.names import OWNER_ATTRIBUTE, RECYCLE_BIN_ATTRIBUTE
 from controller.api.passwordsecret import password_secret_ref
-from controller.api.shared import parse_expiry
 from controller.configuration.settings import Settings
 from controller.harness import Resource
-from controller.kubernetes.resource import expiry_of
+from controller.kubernetes.resource import deleted_at, expiry_of
 from controller.login.record import GENERATING, is_password_revoked, policy_of
 from controller.login.status import LOST_GROUPS
 from controller.ownership.entries import Entry, kind_of
@@ -92,18 +91,22 @@ class RecycleBin:
         successor: str,
         managed: frozenset[str],
     ) -> None:
-        """Move the account or group of a deleted object into the recycle bin, and send an event."""
+        """Move the account or group of a deleted object into the recycle bin, and send an event.
+
+        The entry gets the object's deletionTimestamp rather than the time of the reconcile, so that
+        an outage does not change which deletions count as having happened together.
+        """
         settings = self.settings
         now = self.clock.now()
         expiry = expiry_of(resource)
-        lock_out_at = _after(now, settings.deletion_delay_seconds)
+        lock_out_at = _after(now, settings.delay_seconds(in_bin=True))
         groups = self.directory.mirror.groups()
         state = RecycleState(
             owner_attr=owner_attr,
             name=entry.id if isinstance(entry, User) else entry.display_name,
-            deleted_at=self.counted_at(resource) or now,
+            deleted_at=deleted_at(resource) or now,
             lock_out_at=min(lock_out_at, expiry or lock_out_at),
-            delete_at=max(lock_out_at, _after(now, settings.recycle_bin_seconds)),
+            delete_at=max(lock_out_at, _after(now, settings.seconds_in_bin)),
             expires_at=expiry,
             successor=successor,
             secret=_generated_secret(resource),
@@ -115,11 +118,12 @@ class RecycleBin:
         self.enqueue(self.write(entry, state))
         unless = " unless the deletion is held" if self.settings.mass_deletion_threshold else ""
         loss = self.describe_loss(entry, f"at {format_time(state.lock_out_at)}{unless}")
+        why = " as part of a mass deletion" if settings.recycles_mass_deletions else ""
         self.events.normal(
             resource,
             EventReason.RECYCLED,
-            f"{describe_recycled(entry, state)} was moved to the recycle bin: {loss}, and it is "
-            f"deleted for good at {format_time(state.delete_at)}. To get it back until then, "
+            f"{describe_recycled(entry, state)} was moved to the recycle bin{why}: {loss}, and it "
+            f"is deleted for good at {format_time(state.delete_at)}. To get it back until then, "
             "apply the object again",
         )
 
@@ -239,10 +243,10 @@ class RecycleBin:
     def postpone(self, entry: Entry, state: RecycleState, why: str) -> None:
         """Postpone the entry's final deletion by a full period, and send a Warning event.
 
-        The period is LLDAP_RECYCLE_BIN_SECONDS. If the recycle bin has been switched off, the
-        period is the time from the object's deletion to the entry's current due date.
+        The period is that of a new entry. If the recycle bin has been switched off, the period
+        is the time from the object's deletion to the entry's current due date.
         """
-        seconds = self.settings.recycle_bin_seconds
+        seconds = self.settings.seconds_in_bin
         seconds = seconds or (state.delete_at - state.deleted_at).total_seconds()
         later = replace(state, delete_at=_after(self.clock.now(), max(seconds, 1.0)))
         self.write(entry, later)
@@ -255,15 +259,6 @@ class RecycleBin:
 
     # --- the guard against mass deletion -------------------------------------------------------
 
-    def counted_at(self, resource: Resource) -> datetime.datetime | None:
-        """Return the object's deletionTimestamp, or None if the guard against mass deletion is off.
-
-        The guard uses this time rather than the time of the reconcile, so that an outage does not
-        change which deletions count as having happened together.
-        """
-        moment = resource.metadata.get("deletionTimestamp")
-        return parse_expiry(moment) if self.settings.mass_deletion_threshold else None
-
     def enqueue_deleted_with(self, resource: Resource) -> None:
         """Enqueue the entries in the recycle bin that this object's deletion may put on hold.
 
@@ -271,9 +266,9 @@ class RecycleBin:
         namespace as the last admin. The search stops after twice the threshold for each kind, and
         entries that are already held are not enqueued.
         """
-        if (moment := self.counted_at(resource)) is None:
-            return
         settings = self.settings
+        if not settings.mass_deletion_threshold or (moment := deleted_at(resource)) is None:
+            return
         admins = map(self.directory.mirror.user, self._admins())
         affected: list[Entry] = [each for each in admins if each]
         for entries in self._by_kind().values():

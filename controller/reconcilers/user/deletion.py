@@ -1,21 +1,20 @@
 """Handles the deletion of an LldapUser. See "What deleting does" in docs/guides/deleting.md."""
 
-import threading
 from collections.abc import Callable
 from contextlib import suppress
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 
 from controller.access.cacheview import CacheView
-from controller.access.generated import is_generated, new_generated
+from controller.access.generated import is_generated
 from controller.access.grants import Source, parse_grants
 from controller.access.plan import plan_access
 from controller.access.privileges import may_write
 from controller.access.specs import group_name_of, has_disabled_address, named_groups
-from controller.api import LLDAP_MEMBERSHIP, DeletionPolicy, webui
+from controller.api import DeletionPolicy, webui
 from controller.api.commands import folder_command
 from controller.api.names import PasswordState
 from controller.harness import ReasonedError, Resource, StaleObject
-from controller.kubernetes.resource import is_suspended
+from controller.harness.finalizers import TooEarly
 from controller.login.disabled import disabled_reason
 from controller.login.record import (
     ENFORCING,
@@ -29,13 +28,13 @@ from controller.login.status import PasswordStatus
 from controller.ownership.entries import lldap_name_of
 from controller.ownership.ownerattribute import OwnerOrigin
 from controller.ownership.status import OwnershipStatus
-from controller.process.clock import Clock
 from controller.reconcilers.common.changes import Change, Update
 from controller.reconcilers.common.failures import Failures
 from controller.reconcilers.common.handler import Effect
+from controller.reconcilers.common.namespaces import NamespaceCheck
 from controller.reconcilers.common.telemetry import list_names
 from controller.reconcilers.entry.context import UserContext
-from controller.reconcilers.entry.decision import DeletionAction
+from controller.reconcilers.entry.decision import Deletion, DeletionAction
 from controller.reconcilers.entry.deletion import EntryDeletion
 from controller.reconcilers.login.logins import Logins
 from controller.reconcilers.login.preview import GENERATING_DESCRIPTION
@@ -54,11 +53,8 @@ from controller.reconcilers.membership.writer import (
 )
 from controller.telemetry.events import EventReason, EventRecorder
 from controller.watching.queues import Queues
-from informers import ApiFailure, StatusError, StatusKind
 from lldap import ConstraintViolation, User
 from lldap.names import group_key
-
-NAMESPACE_CHECK_SECONDS = 15.0
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -73,23 +69,19 @@ class UserDeletion:
     begin: Callable[[Resource], UserContext]
     """Builds the context of a reconcile, and raises ReasonedError if the spec is invalid."""
     entries: EntryDeletion
-    clock: Clock
+    namespaces: NamespaceCheck
     queues: Queues
     members: MembershipWriter
     memberships: GeneratedMemberships
     logins: Logins
     events: EventRecorder
-    # This maps a namespace that was not Terminating to the monotonic time of its next check. The
-    # lock is held during a check too, so that users whose timers fire together share one request.
-    _next_checks: dict[str, float] = field(default_factory=dict)
-    _check_lock: threading.Lock = field(default_factory=threading.Lock)
 
     def deletion_effect(self, resource: Resource) -> Effect:
         """Return `Effect.ACCESS` if the finalizer must wait while lldap is down.
 
         There is no need to wait if the account is retained, has no successor, and already has
         the access that the final spec asks for. Such an account may still wait if it is disabled,
-        or so that the guard against mass deletion can count it. While lldap is down, the decision
+        or so that it counts towards a mass deletion. While lldap is down, the decision
         can take one dry-run request to the API server.
         """
         waits = (
@@ -100,10 +92,10 @@ class UserDeletion:
         return Effect.ACCESS if waits else Effect.BOOKKEEPING
 
     def _waits_to_be_counted(self, resource: Resource) -> bool:
-        """Return whether this deletion must wait to be counted by the mass-deletion guard.
+        """Return whether this deletion must wait to be counted towards a mass deletion.
 
         Deletions of retained accounts are counted in lldap too. Without the wait, a GitOps prune
-        that also stops lldap could stay below the guard's threshold, and the other pruned accounts
+        that also stops lldap could seem to be small, and the other pruned accounts
         would lose their passwords.
 
         The exception is an application's account (passwordPolicy Manage or Generate) in a
@@ -114,45 +106,10 @@ class UserDeletion:
             return False
         if policy_of(resource) not in ENFORCING:
             return True
-        is_down = not self.entries.directory.gate.is_open
-        seconds = self._check_namespace(resource) if is_down else NAMESPACE_CHECK_SECONDS
-        if seconds is None:
-            return False
-        if not is_suspended(resource):
-            # Check again later, because no watch event arrives if the namespace starts terminating.
-            self.queues.set_timer(resource, seconds)
+        if not self.entries.directory.gate.is_open:
+            return self.namespaces.may_wait(resource)
+        self.namespaces.check_later(resource)
         return True
-
-    def _check_namespace(self, resource: Resource) -> float | None:
-        """Return the seconds until the namespace's next check, or None if it is Terminating.
-
-        A namespace that is not Terminating is checked once in NAMESPACE_CHECK_SECONDS. Terminating
-        is never remembered, because the namespace may be created again at any time.
-        """
-        with self._check_lock:
-            now = self.clock.monotonic()
-            for namespace in [name for name, due in self._next_checks.items() if due <= now]:
-                del self._next_checks[namespace]
-            if resource.namespace not in self._next_checks:
-                if self._is_namespace_terminating(resource):
-                    return None
-                now = self.clock.monotonic()
-                self._next_checks[resource.namespace] = now + NAMESPACE_CHECK_SECONDS
-            return self._next_checks[resource.namespace] - now
-
-    def _is_namespace_terminating(self, resource: Resource) -> bool:
-        """Return whether the API server says that the object's namespace is being deleted.
-
-        The operator usually has no permission to read that namespace. It may create
-        LldapMemberships there, and the API server refuses a dry run of that with the cause
-        NamespaceTerminating. Any other response counts as False, so the deletion goes on waiting.
-        """
-        membership = new_generated(resource, "namespace-check")
-        try:
-            self.entries.kube.admit(LLDAP_MEMBERSHIP.kind, resource.namespace, membership)
-        except ApiFailure as error:
-            return isinstance(error, StatusError) and error.kind is StatusKind.NAMESPACE_TERMINATING
-        return False
 
     def plan_deletion(self, resource: Resource) -> list[Change]:
         """Return the changes that deleting the LldapUser would make, for a dry run."""
@@ -188,16 +145,24 @@ class UserDeletion:
         # Set the timer for spec.expiresAt, because the account may expire while the deletion waits.
         self.queues.set_expiry_timer(resource)
         retain = self.entries.retains(resource)
+        self.entries.wait_until_settled(
+            resource,
+            lambda user: (
+                isinstance(user, User) and bool(self.changes(resource, user, retaining=False))
+            ),
+        )
         with self.entries.observing(resource) as found:
             for user in found:
                 assert isinstance(user, User)
                 deletion = self.entries.plan(resource, user, retain=retain)
                 if deletion.action is DeletionAction.DELETE:
-                    self._prepare_deletion(resource, user)
+                    self._prepare_deletion(resource, user, deletion)
                 elif deletion.action is DeletionAction.RECYCLE:
                     self._apply_last_spec(resource, user, retaining=False)
                 elif deletion.action in {DeletionAction.RETAIN, DeletionAction.PROTECT}:
                     self._apply_last_spec(resource, user, retaining=True)
+                    if deletion.waits_for_admin:
+                        self.namespaces.wait_for_admin(resource, deletion.waits_for_admin)
                     self._undo_lock_out(resource, self.entries.directory.mirrored(user))
                     self.warn_of_remaining_access(resource)
                 if deletion.action is not DeletionAction.IGNORE:
@@ -257,10 +222,10 @@ class UserDeletion:
         if policy_of(resource) not in GENERATING:
             self.logins.generated.release(resource)
 
-    def _prepare_deletion(self, resource: Resource, user: User) -> None:
+    def _prepare_deletion(self, resource: Resource, user: User, deletion: Deletion) -> None:
         try:
-            self.entries.wait_for_turn(resource, user)
-        except ReasonedError:
+            self.entries.wait_for_turn(resource, deletion)
+        except (ReasonedError, TooEarly):
             self._apply_last_spec(resource, user, retaining=False)
             raise
         self.logins.lock_outs.finish_waiting(user)

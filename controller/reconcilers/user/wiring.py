@@ -27,7 +27,7 @@ def build_user_reconciler(
         cache_view=access.cache_view,
         begin=begin,
         entries=entry.deletion,
-        clock=deps.clock,
+        namespaces=deps.namespaces,
         queues=deps.queues,
         members=access.members,
         memberships=access.generated,

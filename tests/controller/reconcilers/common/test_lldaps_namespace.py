@@ -9,7 +9,7 @@ from itertools import pairwise
 import pytest
 
 from controller.harness.client import ObjectClient
-from controller.reconcilers.user.deletion import NAMESPACE_CHECK_SECONDS
+from controller.reconcilers.common.namespaces import NAMESPACE_CHECK_SECONDS
 from sandbox.lldap.faults import refuse
 from tests.support.bed import Bed
 from tests.support.directory import Directory

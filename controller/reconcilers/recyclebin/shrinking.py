@@ -1,0 +1,111 @@
+"""Decides which deletions belong to a mass deletion, without I/O.
+
+This rule applies while LLDAP_RECYCLE_BIN_SECONDS is not set. A mass deletion is one in which a
+namespace shrinks, within a minute, by at least three LldapUsers and LldapGroups, and by at least a
+quarter of them. `massdeletion.py` has the separate rule by which LLDAP_MASS_DELETION_THRESHOLD
+holds deletions.
+
+All times are the API server's timestamps, in seconds. So neither an outage nor a restart of the
+operator changes which deletions count together.
+"""
+
+import bisect
+import math
+from collections import defaultdict
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from typing import Final, NamedTuple
+
+WINDOW_SECONDS: Final = 60.0
+FEWEST_OBJECTS: Final = 3
+SMALLEST_SHARE: Final = 0.25
+
+
+class Lifetime(NamedTuple):
+    """The identity of one LldapUser or LldapGroup, and when the object was created and deleted."""
+
+    kind: str
+    name: str
+    lldap_name: str
+    email: str = ""
+    created: float = -math.inf
+    deleted: float = math.inf
+
+    @property
+    def manifest(self) -> tuple[str, str, str]:
+        """The values that a new object shares with this one if the same file is applied again."""
+        return self.kind, self.name, self.lldap_name
+
+    @property
+    def claims(self) -> list[tuple[str, str, str]]:
+        """The values that a renamed object, or one with a corrected username, keeps."""
+        found = (("name", self.lldap_name), ("email", self.email))
+        return [(self.kind, field, value) for field, value in found if value]
+
+
+def find_mass_deletions(
+    living: Collection[Lifetime], deleted: Collection[Lifetime], known: Collection[Lifetime]
+) -> set[Lifetime]:
+    """Return those of a namespace's `deleted` objects that belong to a mass deletion.
+
+    `known` has the deleted objects that are already known to belong to one. A deletion within a
+    minute of such an object continues that mass deletion, unless the object's file had been applied
+    again by then. Otherwise the end of a prune would be final after a restart of the operator.
+    """
+    spans = list(_shrinking_spans(*_without_replacements(living, deleted)))
+    found = {*known, *_within(spans, deleted)}
+    applied = {each.manifest: each.created for each in living}
+    near = [
+        (
+            each.deleted - WINDOW_SECONDS,
+            min(each.deleted + WINDOW_SECONDS, applied.get(each.manifest, math.inf) - 1),
+        )
+        for each in found
+    ]
+    return found.union(_within(near, deleted))
+
+
+def _without_replacements(
+    living: Collection[Lifetime], deleted: Collection[Lifetime]
+) -> tuple[list[float], list[float]]:
+    """Return the sorted times of the creations and deletions that changed the namespace's size.
+
+    A deleted object and the object that replaces it count as one object that was always there. A
+    file that is applied again replaces nothing, because it shows that the deletion was a mistake.
+    """
+    claimants = defaultdict(list)
+    for each in living:
+        for claim in each.claims:
+            claimants[claim].append(each)
+    replacements: set[Lifetime] = set()
+    lost = []
+    for old in deleted:
+        others = [e for claim in old.claims for e in claimants[claim] if e.manifest != old.manifest]
+        replacements.update(others)
+        if not others:
+            lost.append(old)
+    created = (-math.inf if each in replacements else each.created for each in (*living, *lost))
+    return sorted(created), sorted(each.deleted for each in lost)
+
+
+def _shrinking_spans(
+    created: Sequence[float], deleted: Sequence[float]
+) -> Iterator[tuple[float, float]]:
+    """Yield the first and last second of each period in which the namespace shrank by enough."""
+    seconds = sorted(set(deleted))
+    for index, first in enumerate(seconds):
+        before = bisect.bisect_right(created, first) - bisect.bisect_left(deleted, first)
+        for last in seconds[index : bisect.bisect_right(seconds, first + WINDOW_SECONDS)]:
+            after = bisect.bisect_right(created, last) - bisect.bisect_right(deleted, last)
+            if before - after >= max(FEWEST_OBJECTS, before * SMALLEST_SHARE):
+                yield first, last
+
+
+def _within(spans: list[tuple[float, float]], deleted: Iterable[Lifetime]) -> Iterator[Lifetime]:
+    """Yield the objects that were deleted during one of the periods."""
+    ahead = sorted(spans, reverse=True)
+    end = -math.inf
+    for each in sorted(deleted, key=lambda each: each.deleted):
+        while ahead and ahead[-1][0] <= each.deleted:
+            end = max(end, ahead.pop()[1])
+        if each.deleted <= end:
+            yield each
