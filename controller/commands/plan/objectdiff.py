@@ -138,8 +138,10 @@ def find_blocked(staging: Staging, declared: CacheView) -> Iterator[Blocked]:
                 object_id = LLDAP_USER.kind, f"{resource.namespace}/{resource.owners[0]['name']}"
                 message = message.replace(key, "spec.groups")
                 user = staging.cluster.objects[LLDAP_USER.kind].get(object_id[1])
-                if user and state_of(user)[0] == Reason.DELETED_IN_LLDAP:
-                    # The LldapUser's own condition already reports that its account was deleted.
+                if user and (
+                    Resource(user).deleting or state_of(user)[0] == Reason.DELETED_IN_LLDAP
+                ):
+                    # The LldapUser's own condition already reports the deletion.
                     continue
                 if reason == Reason.DEPENDENCY_NOT_READY:
                     renamed = describe_rename(declared, resource)

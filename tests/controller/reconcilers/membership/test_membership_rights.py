@@ -77,7 +77,8 @@ def test_second_object_for_lldap_admin_cannot_open_group_to_other_namespace(unma
     assert edges(bed) == set()
 
 
-def test_membership_in_former_virtual_group_namespace_leaves_built_in_group_unchanged():
+@pytest.mark.parametrize("remedy", ["remove", "retain", "namespace"])
+def test_deleted_membership_in_former_virtual_group_namespace_waits_while_member_stays(remedy):
     bed = Bed(virtual_group_namespace="team-b")
     bed.user("carol", "team-b")
     bed.membership("carol", "lldap_password_manager", "team-b", name="m")
@@ -86,11 +87,24 @@ def test_membership_in_former_virtual_group_namespace_leaves_built_in_group_unch
     bed.start(settings={"virtual_group_namespace": VIRTUAL})
     bed.run(15)
     assert bed.ready("LldapMembership", "m", "team-b") == REFUSED
+    bed.annotate("LldapMembership", "m", "dry-run", namespace="team-b")
     bed.delete("LldapMembership", "m", "team-b")
     bed.run(5)
-    assert not bed.exists("LldapMembership", "m", "team-b")
+    assert "wait until carol is no longer in" in bed.message("LldapMembership", "m", "team-b")
+    bed.annotate("LldapMembership", "m", "dry-run", None, "team-b")
+    bed.run(60, step=15)
+    assert bed.ready("LldapMembership", "m", "team-b") == REFUSED
+    assert "set deletionPolicy: Retain" in bed.message("LldapMembership", "m", "team-b")
     assert edges(bed) == {("carol", "lldap_password_manager")}
-    assert "LeftAlone" in bed.events.reasons()
+    if remedy == "remove":
+        Directory(bed).remove("carol", "lldap_password_manager")
+    elif remedy == "retain":
+        bed.merge("LldapMembership", "m", {"spec": {"deletionPolicy": "Retain"}}, "team-b")
+    else:
+        bed.delete_namespace("team-b")
+    bed.run(30)
+    assert not bed.exists("LldapMembership", "m", "team-b")
+    assert bool(edges(bed)) is (remedy != "remove")
 
 
 # --- forged status ---------------------------------------------------------------------------

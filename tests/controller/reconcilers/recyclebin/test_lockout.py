@@ -220,3 +220,16 @@ def test_objects_referring_to_entry_in_recycle_bin_explain_how_to_restore(bed, s
     ):
         assert STAY in bed.message(kind, name)
         assert bed.message(kind, name).endswith(advice)
+
+
+def test_lock_out_does_not_wait_for_its_own_object_in_a_list_from_the_same_second():
+    bed = Bed(recycle_bin_seconds=7 * 86_400)
+    names = [f"person-{number}" for number in range(16)]
+    for name in names:
+        bed.user(name)
+    bed.settle()
+    for name in names:
+        bed.delete("LldapUser", name)
+        bed.run(0.1, step=0.1)
+    bed.run(3)
+    assert [name for name in names if not is_disabled(bed, name)] == []

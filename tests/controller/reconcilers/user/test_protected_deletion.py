@@ -1,0 +1,93 @@
+"""Tests that the LldapUser of a protected account stays Terminating instead of leaving an admin."""
+
+import pytest
+
+from controller.reconcilers.common.namespaces import NAMESPACE_CHECK_SECONDS
+from tests.support import manifestfiles, planning
+from tests.support.bed import SHIPPED, Bed
+from tests.support.directory import Directory
+
+USER = "LldapUser"
+PROTECTED = ("False", "ProtectedAccount")
+
+
+@pytest.fixture
+def bed():
+    """Return a bed on which ann is in staff by her spec, and was made an admin in lldap."""
+    bed = Bed(installed=True, **SHIPPED)
+    bed.group("staff")
+    bed.user("ann", groups=["staff"])
+    bed.run(1)
+    Directory(bed).add("ann", "lldap_admin")
+    return bed
+
+
+def test_deletion_waits_with_both_remedies_after_the_groups_of_the_spec_have_ended(bed):
+    bed.delete(USER, "ann")
+    bed.run(4)
+    assert Directory(bed).members("staff") == set()
+    bed.clear_logs()
+    bed.run(700, step=NAMESPACE_CHECK_SECONDS)
+    assert bed.ready(USER, "ann") == PROTECTED
+    message = bed.message(USER, "ann")
+    assert "user ann is in a built-in group of lldap (lldap_admin)" in message
+    assert "click the red X beside the group" in message
+    assert "set deletionPolicy: Retain" in message
+    assert bed.mutations() == []
+    warnings = [each[2] for each in bed.events.seen if each[:2] == ("LldapUser ann", "Warning")]
+    assert warnings == ["ProtectedAccount"]
+
+
+def test_removal_from_the_built_in_group_ends_the_wait_and_deletes_the_account(bed):
+    bed.delete(USER, "ann")
+    bed.run(5)
+    Directory(bed).remove("ann", "lldap_admin")
+    bed.run(NAMESPACE_CHECK_SECONDS)
+    assert not bed.exists(USER, "ann")
+    assert not Directory(bed).has_user("ann")
+
+
+def retain(bed):
+    bed.user("ann", groups=["staff"], deletionPolicy="Retain")
+
+
+def rename(bed):
+    bed.user("ann", object="renamed")
+
+
+def delete_namespace(bed):
+    bed.delete_namespace("team-a")
+
+
+def uninstall(bed):
+    bed.delete_namespace("lldap-system")
+
+
+@pytest.mark.parametrize("while_waiting", [False, True])
+@pytest.mark.parametrize("step", [retain, rename, delete_namespace, uninstall])
+def test_deletion_ends_and_keeps_the_account(bed, step, while_waiting):
+    if step is uninstall:
+        # The operator's Pods keep its namespace Terminating for a while.
+        bed.secret("pod", "value", "lldap-system")
+        bed.merge("Secret", "pod", {"metadata": {"finalizers": ["a.example/b"]}}, "lldap-system")
+    if not while_waiting:
+        step(bed)
+    bed.delete(USER, "ann")
+    bed.run(5)
+    if while_waiting:
+        assert bed.ready(USER, "ann") == PROTECTED
+        step(bed)
+        bed.run(NAMESPACE_CHECK_SECONDS)
+    assert not bed.exists(USER, "ann")
+    assert "ann" in Directory(bed).members("lldap_admin")
+
+
+def test_dry_run_and_plan_predict_the_wait(bed):
+    said = planning.report(bed, [manifestfiles.group("staff")], "--prune")
+    assert [(each["object"], each["reason"]) for each in said["blocked"]] == [
+        ("LldapUser team-a/ann", "ProtectedAccount")
+    ]
+    bed.annotate(USER, "ann", "dry-run")
+    bed.delete(USER, "ann")
+    bed.run(5)
+    assert "wait until user ann is no longer in lldap_admin" in bed.message(USER, "ann")
