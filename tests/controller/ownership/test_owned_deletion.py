@@ -132,9 +132,9 @@ def test_deleting_user_leaves_admin_account_and_its_owner_attribute_unchanged(be
         bed.delete("LldapUser", name)
     bed.settle()
     assert not bed.exists("LldapUser", "alice")
-    assert not bed.exists("LldapUser", "bob")
+    assert bed.ready("LldapUser", "bob") == ("False", "ProtectedAccount")
     assert directory.dump() == before
-    assert left(bed, "LldapUser", "ProtectedAccount") == 2
+    assert left(bed, "LldapUser", "ProtectedAccount") == 1
 
 
 @pytest.mark.parametrize(("policy", "warnings"), [("Delete", 1), ("Retain", None)])

@@ -77,6 +77,9 @@ def test_tenant_cannot_change_or_delete_account_that_became_privileged(built_in)
     assert directory.user("alice") == before
     bed.delete("LldapUser", "alice")
     bed.settle()
+    assert bed.ready("LldapUser", "alice") == ("False", "ProtectedAccount")
+    bed.merge("LldapUser", "alice", {"spec": {"deletionPolicy": "Retain"}})
+    bed.settle()
     assert not bed.exists("LldapUser", "alice")
     assert directory.user("alice") == before
     assert "LeftAlone" in bed.events.reasons()

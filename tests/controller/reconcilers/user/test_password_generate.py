@@ -250,6 +250,9 @@ def test_deleting_user_of_privileged_account_keeps_generated_secret(bed):
     Directory(bed).add("grafana", "lldap_password_manager")
     bed.delete("LldapUser", "grafana")
     bed.run(3)
+    assert bed.events.reasons()[-1] == "ProtectedAccount"
+    bed.merge("LldapUser", "grafana", {"spec": {"deletionPolicy": "Retain"}})
+    bed.run(3)
     assert bed.events.reasons()[-1] == "LeftAlone"
     assert "ownerReferences" not in secret(bed)["metadata"]
     assert logs_in(bed)
