@@ -26,7 +26,7 @@ from pathlib import Path
 import yaml
 
 from controller.api import KINDS
-from controller.api.names import RECONCILE_AT_ANNOTATION
+from controller.api.names import RECONCILE_AT_ANNOTATION, RECYCLE_BIN_ATTRIBUTE
 from tests.compat.released.commits import COMMITS, FIRST_COMMIT, LAST_VERSION, versions_since
 from tests.docs.readme import SETTINGS
 from tests.e2e.cluster.chores import Chores
@@ -54,7 +54,8 @@ FIRST_RELEASE, SECOND_RELEASE = FIRST_COMMIT, COMMITS["0.1.0"]
 THIRD_RELEASE, LAST_RELEASE = COMMITS["0.2.0"], COMMITS[LAST_VERSION]
 PARTS = ("readme", "teams", "protections", "recovery", "small")
 SHARED = "security"
-NAMESPACES = (NAME, SHARED, PEOPLE, APPS, TEAM, "auth", "lldap", *TEAMS, *WATCHED_TEAMS)
+PRUNED = "pruned"
+NAMESPACES = (NAME, SHARED, PEOPLE, APPS, PRUNED, TEAM, "auth", "lldap", *TEAMS, *WATCHED_TEAMS)
 AUTHELIA, DEPLOYMENT = (
     next(block.text for block in blocks(DOCS / "guides/applications.md") if word in block.text)
     for word in ("authentication_backend:\n  refresh_interval", "containers:")
@@ -275,17 +276,12 @@ class Walk:
         with self.people.access_stays(but="first2") as kept:
             self.operator.kustomize(settings=BIN)
             self.people.wait_for_groups({"first2": []})
-        with self.people.access_stays(), self.place.checkout(LAST_RELEASE) as source:
-            self.operator.kustomize(source=source, image=f"{NAME}:{LAST_RELEASE}", settings=BIN)
-            self.people.declare(*person("rolled-back"))
-            assert self.lldap.login("rolled-back", "password of rolled-back")
-        self.operator.kustomize(settings=BIN)
         self.people.declare(group("binned"), *BINNED)
         self.people.wait_for_groups({"first2": ["binned"]})
         assert self.lldap.content()["binned"].uuid == self.uuid_in_the_bin
         assert self.lldap.login("binned", "password of binned")
         self.operator.kustomize()
-        seen = f"rolled back and upgraded again, the bin restores; {self.people.exercise('newest')}"
+        seen = f"the bin restores; {self.people.exercise('newest')}"
         logins = [
             bool(self.lldap.login(name, f"password of {name}"))
             for name in ("recent", "recent-own", "recent-gone")
@@ -294,8 +290,39 @@ class Walk:
         said = self.operator.execute(NAME, "access", "--user=recent")
         assert "includes recent" in said, said
         self.people.revoke_and_delete("recent-app")
-        self.uninstall()
         return f"{kept}; {seen}, also what the old version made; access runs in the Pod"
+
+    def roll_back(self):
+        """Let the last release restore a mass deletion that was made without any setting."""
+        names = [f"pruned{number}" for number in range(3)]
+        people = [each for name in names for each in person(name, PRUNED, groups=[PRUNED])]
+        objects = (group(PRUNED, namespace=PRUNED), *people)
+        entries = {*names, f"group {PRUNED}"}
+        self.place.kubectl("create", "namespace", PRUNED)
+        self.people.declare(*objects)
+        self.lldap.add_member("first3", PRUNED)
+        before = self.lldap.entries()
+        with self.people.access_stays() as kept, self.place.checkout(LAST_RELEASE) as source:
+            everything = ("lldapusers,lldapgroups", "--all", "--timeout=120s")
+            self.place.kubectl("delete", "-n", PRUNED, *everything)
+            assert self._in_recycle_bin() >= entries
+            self.operator.kustomize(source=source, image=f"{NAME}:{LAST_RELEASE}")
+            self.people.declare(*objects, *person("rolled-back"))
+            self.people.wait_for_groups({"first3": [PRUNED]})
+        after = self.lldap.entries()
+        assert all(after[name]["uuid"] == before[name]["uuid"] for name in entries)
+        assert not self._in_recycle_bin() & entries
+        for name in (*names, "rolled-back"):
+            assert self.lldap.login(name, f"password of {name}"), f"{name} cannot log in"
+        with self.people.access_stays():
+            self.operator.kustomize()
+            seen = self.people.exercise("forward")
+        self.uninstall()
+        return f"{LAST_VERSION} restores {len(entries)} entries; {kept}; upgraded again: {seen}"
+
+    def _in_recycle_bin(self):
+        entries = self.lldap.entries()
+        return {name for name, values in entries.items() if RECYCLE_BIN_ATTRIBUTE in values}
 
     def second_release(self):
         with self.place.checkout(SECOND_RELEASE) as source:
@@ -484,6 +511,7 @@ def main():
         (f"install {THIRD_RELEASE}", test.third_release),
         (f"upgrade to {LAST_RELEASE}", test.last_release),
         (f"upgrade from {LAST_RELEASE}", test.upgrade_last),
+        (f"roll back to {LAST_RELEASE}", test.roll_back),
         (f"install {SECOND_RELEASE}", test.second_release),
         (f"upgrade from {SECOND_RELEASE}", test.upgrade_second),
         ("keep the objects", test.keep_objects),

@@ -26,7 +26,7 @@ class Chores:
         self._people.wait_for_groups({"carol": ["carol-club"]})
 
         self._lldap.add_user("erik", OWN)
-        options = f"--user erik -n {PEOPLE} --deletion-policy Delete --output erik"
+        options = f"--user erik -n {PEOPLE} --deletion-policy Delete --invite --output erik"
         laptop.expect(f"export --access-only {options}")
         self._apply("erik")
         laptop.expect("password erik", 1, err="no password that the operator made")

@@ -299,6 +299,10 @@ class Lldap:
         number = self._id_of(group)
         self._graphql(f'mutation{{addUserToGroup(userId:"{user}",groupId:{number}){{ok}}}}')
 
+    def remove_member(self, user, group):
+        number = self._id_of(group)
+        self._graphql(f'mutation{{removeUserFromGroup(userId:"{user}",groupId:{number}){{ok}}}}')
+
     def delete_group(self, group):
         self._graphql(f"mutation{{deleteGroup(groupId:{self._id_of(group)}){{ok}}}}")
 

@@ -145,7 +145,7 @@ class PluginCases:
         (self.laptop.folder / "team.yaml").write_text(yaml.safe_dump_all(kept))
         yield
         self._place.kubectl("delete", "namespace", TEAM, "--timeout=120s")
-        # Delete the released group, because a later LldapGroup could not adopt it with members.
+        # Delete the released group, because a later LldapGroup would not adopt it.
         self._lldap.delete_group(TEAM)
         operator.kubectl("set", "env", operator.deployment, "LLDAP_RECYCLE_BIN_SECONDS-")
         operator.scale(2)
@@ -193,6 +193,8 @@ class PluginCases:
             laptop.expect(f"access {as_ann}", out="lldap_admin")
             laptop.expect(f"plan new.yaml {as_ann}", 1, out="+ new")
             laptop.expect(f"export --user pia {as_ann}", out="username: pia")
+            # The last `release` has left pia without an owner, and a new LldapUser adopts nothing.
+            self._lldap.delete_user("pia")
             with self._team():
                 may_write = ("ann", "--user=ann", f"--clusterrole={NAME}")
                 self._place.kubectl("create", "rolebinding", "-n", TEAM, *may_write)

@@ -31,15 +31,15 @@ def user(name, **spec):
     return manifest("LldapUser", name, username=name, email=f"{name}@example.org", **spec)
 
 
-def person(name, **spec):
+def person(name, namespace=PEOPLE, **spec):
     """Return the manifests of a password Secret and of the LldapUser that refers to it."""
     secret = {
         "apiVersion": "v1",
         "kind": "Secret",
-        "metadata": {"name": name, "namespace": PEOPLE},
+        "metadata": {"name": name, "namespace": namespace},
         "stringData": {"password": f"password of {name}"},
     }
-    return secret, user(name, **spec)
+    return secret, user(name, namespace=namespace, **spec)
 
 
 def program(name, namespace=APPS, **spec):

@@ -95,7 +95,7 @@ class ProtectionSteps:
         assert self._lldap.login("dana", PASSWORD), "dana cannot log in"
         self._team.move_in()
         self._place.kubectl("create", "namespace", WATCHED_TEAMS[1])
-        # The README has no recycle bin yet, so only the other two protections can be checked.
+        # With the README's settings, a single deletion is final, and there is no cluster id yet.
         self._check_no_adoption()
         count = self._check_no_secret_writes()
 

@@ -1,9 +1,9 @@
 """Cluster test steps in which two teams share the README's installation.
 
 The steps follow the README, "Before production" and "Tenants" as printed. lldap already has the
-hand-made account `sam` in the hand-made group `finance`. Each team has only the role `edit` in its
-own namespace, and the platform engineer uses only kubectl. The first step needs an empty cluster,
-and the last step empties the cluster again.
+hand-made account `sam` in the hand-made group `finance`. Each team has only `edit` and the editor
+roles in its own namespace, and the platform engineer uses only kubectl. The first step needs an
+empty cluster, and the last step empties the cluster again.
 """
 
 import secrets
@@ -27,7 +27,7 @@ from tests.e2e.cluster.reader import Reader
 from tests.e2e.cluster.start import password_of
 from tests.support.docpages import DOCS, blocks
 
-TEAMS = ("production", "preview")
+TEAMS = ("production", "preview", "trial")
 STAFF = ("ann", "ben", "cleo")
 RESTART, DOCTOR, DELETIONS, PURGE = (e.text for e in blocks(PRODUCTION) if e.language == "sh")
 PREFIXES = (DOCS / "examples/tenants/name-prefixes.yaml").read_text()
@@ -51,7 +51,7 @@ WIKI = (
 
 
 class Team:
-    """A team that runs kubectl with only the role `edit` in the namespace of its name."""
+    """A team that runs kubectl with `edit` and the editor roles in the namespace of its name."""
 
     def __init__(self, place, name):
         self._place = place
@@ -61,12 +61,21 @@ class Team:
     def move_in(self):
         """Create the team's namespace as the platform engineer, and its Secret as the team."""
         self._place.kubectl("create", "namespace", self.name)
-        binding = ("edit", "--clusterrole=edit", f"--user={self.name}")
-        self._place.kubectl("-n", self.name, "create", "rolebinding", *binding)
-        may_write = ("auth", "can-i", "create", "lldapusers")
-        wait(lambda: self.kubectl(*may_write, check=False).strip() == "yes", "the team's role")
+        self._bind("edit")
+        wait(lambda: self._may("list", "lldapusers"), "the role edit")
+        assert not self._may("create", "lldapusers"), "the role edit is enough to write"
+        for kind in ("lldapuser", "lldapgroup", "lldapmembership"):
+            self._bind(f"{NAME}-{kind}-editor")
+        wait(lambda: self._may("create", "lldapmemberships"), "the editor roles")
         literal = f"--from-literal=password={self.password}"
         self.kubectl("create", "secret", "generic", "login", literal)
+
+    def _bind(self, role):
+        binding = (role, f"--clusterrole={role}", f"--user={self.name}")
+        self._place.kubectl("-n", self.name, "create", "rolebinding", *binding)
+
+    def _may(self, verb, resource):
+        return self.kubectl("auth", "can-i", verb, resource, check=False).strip() == "yes"
 
     def kubectl(self, *arguments, **options):
         return self._place.kubectl(f"--as={self.name}", "-n", self.name, *arguments, **options)
@@ -103,6 +112,7 @@ class TeamSteps:
         return [
             ("teams: the README", self.readme),
             ("teams: step 4 can fail", self.refused_login),
+            ("teams: the defaults", self.defaults),
             ("teams: production", self.production_page),
             ("teams: no takeover", self.no_takeover),
             ("teams: namespace lost", self.lost_namespace),
@@ -151,6 +161,35 @@ class TeamSteps:
         self._reader.type(RESTART)
         self._reader.type(STEP_4)
         return "with a changed password, and with the username admin before and after a restart"
+
+    def defaults(self):
+        """With only the README's settings, undo a mass deletion and delete a protected account."""
+        team = Team(self._place, "trial")
+        names = ("tia", "tom", "tess")
+        people = [account(name, passwordPolicy="InitialOnly") for name in names]
+        users = [f"lldapuser/{name}" for name in names]
+        team.move_in()
+        team.apply(*people)
+        team.wait_for("Verified", *users)
+        for name in names:
+            self._lldap.set_password(name, password_of(name))
+        before = self._lldap.content()
+        self._place.kubectl("delete", "namespace", team.name, "--timeout=180s")
+        said = self._reader.type(DELETIONS)
+        assert all(f"user/{name}" in said for name in names), said
+        team.move_in()
+        team.apply(*people)
+        team.wait_for("Verified", *users)
+        assert self._lldap.content() == before
+        for name in names:
+            assert self._lldap.login(name, password_of(name)), f"{name} has lost the password"
+
+        self._lldap.add_member("tia", "lldap_admin")
+        team.kubectl("delete", "lldapuser/tia", "--wait=false")
+        team.wait_for("ProtectedAccount", "lldapuser/tia")
+        self._lldap.remove_member("tia", "lldap_admin")
+        wait(lambda: "tia" not in self._lldap.content(), "tia is deleted for good", pause=2.0)
+        return "a deleted namespace comes back with its passwords; an admin's deletion waits"
 
     def _edit(self, old, new, file):
         path = self._reader.folder / file
@@ -248,7 +287,7 @@ class TeamSteps:
         assert "WRONG" in said, said
         assert "LLDAP_ADOPTON" in said, said
 
-        edit_settings(reader.folder, LLDAP_ADOPTION="Never", LLDAP_ADOPTON=None)
+        edit_settings(reader.folder, LLDAP_ADOPTON=None)
         reader.type(RESTART)
         reader.type(DOCTOR)
         return "doctor and plan report a forgotten restart; doctor names the mistyped setting"
