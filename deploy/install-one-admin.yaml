@@ -1880,8 +1880,6 @@ kind: ClusterRole
 metadata:
   name: lldap-operator-lldapgroup-editor
   labels:
-    rbac.authorization.k8s.io/aggregate-to-admin: 'true'
-    rbac.authorization.k8s.io/aggregate-to-edit: 'true'
     app.kubernetes.io/part-of: lldap-operator
 rules:
 - apiGroups:
@@ -1922,8 +1920,6 @@ kind: ClusterRole
 metadata:
   name: lldap-operator-lldapmembership-editor
   labels:
-    rbac.authorization.k8s.io/aggregate-to-admin: 'true'
-    rbac.authorization.k8s.io/aggregate-to-edit: 'true'
     app.kubernetes.io/part-of: lldap-operator
 rules:
 - apiGroups:
@@ -1964,8 +1960,6 @@ kind: ClusterRole
 metadata:
   name: lldap-operator-lldapuser-editor
   labels:
-    rbac.authorization.k8s.io/aggregate-to-admin: 'true'
-    rbac.authorization.k8s.io/aggregate-to-edit: 'true'
     app.kubernetes.io/part-of: lldap-operator
 rules:
 - apiGroups:
@@ -2295,10 +2289,10 @@ metadata:
 data:
   LLDAP_INSTANCE: default
   LOG_LEVEL: info
+  LLDAP_ADOPTION: IfUnprivileged
   LLDAP_ALLOW_UNMANAGED_REFERENCES: 'true'
   LLDAP_DELETION_DELAY_SECONDS: 5m
   LLDAP_RECYCLE_BIN_SECONDS: 7d
-  LLDAP_RECREATE_DELETED_ACCOUNTS: 'false'
   LLDAP_MASS_DELETION_THRESHOLD: '3'
   LLDAP_VIRTUAL_GROUP_NAMESPACE: people
   # EDIT these five settings, and the image just below them. Further settings go here too.

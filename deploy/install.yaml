@@ -1832,8 +1832,6 @@ kind: ClusterRole
 metadata:
   name: lldap-operator-lldapgroup-editor
   labels:
-    rbac.authorization.k8s.io/aggregate-to-admin: 'true'
-    rbac.authorization.k8s.io/aggregate-to-edit: 'true'
     app.kubernetes.io/part-of: lldap-operator
 rules:
 - apiGroups:
@@ -1874,8 +1872,6 @@ kind: ClusterRole
 metadata:
   name: lldap-operator-lldapmembership-editor
   labels:
-    rbac.authorization.k8s.io/aggregate-to-admin: 'true'
-    rbac.authorization.k8s.io/aggregate-to-edit: 'true'
     app.kubernetes.io/part-of: lldap-operator
 rules:
 - apiGroups:
@@ -1916,8 +1912,6 @@ kind: ClusterRole
 metadata:
   name: lldap-operator-lldapuser-editor
   labels:
-    rbac.authorization.k8s.io/aggregate-to-admin: 'true'
-    rbac.authorization.k8s.io/aggregate-to-edit: 'true'
     app.kubernetes.io/part-of: lldap-operator
 rules:
 - apiGroups:
@@ -2237,7 +2231,6 @@ metadata:
   labels:
     app.kubernetes.io/part-of: lldap-operator
 data:
-  LLDAP_ADOPTION: IfUnprivileged
   LLDAP_URL: http://lldap.lldap.svc:17170
   LLDAP_ADMIN_USERNAME: admin
   LLDAP_INSTANCE: default

@@ -51,7 +51,7 @@ generatedPasswords:
   ldapUrl: ""
   baseDn: ""
 
-# All other variables of the operator, such as LLDAP_ADOPTION or LLDAP_DELETION_DELAY_SECONDS.
+# All other variables of the operator, such as LLDAP_RECYCLE_BIN_SECONDS.
 settings:
   LOG_LEVEL: info
 

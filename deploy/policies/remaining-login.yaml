@@ -1,5 +1,6 @@
 # Warns when an LldapUser is deleted whose person can still log in afterwards. It refuses nothing.
-# It sees only the object, so it knows nothing of the deletion delay or of a held deletion.
+# It sees only the object, so it knows nothing of the deletion delay, of a mass deletion or of a
+# built-in group that protects the account.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

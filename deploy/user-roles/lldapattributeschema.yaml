@@ -1,5 +1,5 @@
-# A custom attribute applies to all of lldap, so the roles admin and edit cannot write an
-# LldapAttributeSchema. Bind this role only to people whom you trust with the whole directory.
+# A custom attribute applies to all of lldap, so bind this role only to people whom you trust with
+# the whole directory.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -185,15 +185,9 @@ def aggregated_to(role):
     return gained
 
 
-def test_admin_and_edit_roles_write_all_kinds_except_schemas_and_view_only_reads():
-    reading = {"get", "list", "watch"}
-    writing = reading | {"create", "delete", "deletecollection", "patch", "update"}
-    for role in ("admin", "edit"):
-        assert aggregated_to(role) == {
-            kind.plural: reading if kind.kind == "LldapAttributeSchema" else writing
-            for kind in KINDS
-        }
-    assert aggregated_to("view") == {kind.plural: reading for kind in KINDS}
+@pytest.mark.parametrize("role", ["admin", "edit", "view"])
+def test_built_in_roles_gain_only_the_permission_to_read(role):
+    assert aggregated_to(role) == {kind.plural: {"get", "list", "watch"} for kind in KINDS}
 
 
 def test_each_kind_has_editor_and_viewer_roles_without_status_permission():

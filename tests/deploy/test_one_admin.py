@@ -96,6 +96,8 @@ def test_one_admin_setup_has_the_settings_that_the_manual_describes():
     assert one(manifests, "Deployment")["spec"]["replicas"] == 1
     described = {
         "virtual_group_namespace": "people",
+        "adoption": "IfUnprivileged",
+        "recreate_deleted_accounts": False,
         "allow_unmanaged_references": True,
         "deletion_delay_seconds": 5 * 60,
         "recycle_bin_seconds": 7 * 24 * 3600,

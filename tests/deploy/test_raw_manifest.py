@@ -12,16 +12,14 @@ import yaml
 from controller.commands.generate.rawmanifest import FOLDERS, raw_manifest
 from controller.commands.plugin.ownsettings import SHIPPED
 from tests.support.cluster import documents
-from tests.support.docsetups import reconciler_settings
 from tests.support.kustomize import DEPLOY, build, identity, one
 
 
 @pytest.mark.slow
-def test_install_yaml_equals_kustomize_output_except_for_hash_and_default_adoption():
+def test_install_yaml_equals_kustomize_output_except_for_hash():
     built = [each for folder in FOLDERS for each in build(folder)]
     hashed = one(built, "ConfigMap")["metadata"]["name"]
     built = json.loads(json.dumps(built).replace(hashed, "lldap-operator-config"))
-    one(built, "ConfigMap")["data"]["LLDAP_ADOPTION"] = str(reconciler_settings({})["adoption"])
     assert sorted(documents(DEPLOY / "install.yaml"), key=identity) == sorted(built, key=identity)
 
 

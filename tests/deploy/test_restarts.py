@@ -192,7 +192,7 @@ def test_helm_refuses_to_drop_own_settings_and_doctor_reports_later_differences(
     cluster = installation.cluster
     there = (f"--kubeconfig={cluster.write_kubeconfig(cluster.admin)}", f"--namespace={HOME}")
     helm("uninstall", HOME, "--ignore-not-found", *there)
-    apply_own_settings(installation)
+    apply_own_settings(installation, LLDAP_ADOPTION="Never")
     values = {part: {"enabled": False} for part in ("crds", "policies", "userRoles")}
     values["lldap"] = {
         "url": SETTINGS["LLDAP_URL"],

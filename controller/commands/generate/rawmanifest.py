@@ -7,7 +7,6 @@ from typing import Final
 import yaml
 
 from controller.api import GROUP, LLDAP_USER, OPERATE_VERB
-from controller.configuration.values import Adoption
 from informers import Object
 
 FOLDERS: Final = ("crds", "policies", "user-roles", "operator")
@@ -59,22 +58,11 @@ def raw_manifest(root: Path, newer: Mapping[str, str]) -> dict[str, str]:
     objects.sort(key=lambda each: each["kind"] == "Deployment")
     text = _dump(*objects)
     one_admin = _ONE_ADMIN_HEAD + _add_one_admin_setup(root / "deploy", text)
-    defaults = _HEAD + _add_adoption(text)
     return {
-        "deploy/install.yaml": defaults,
+        "deploy/install.yaml": _HEAD + text,
         "deploy/install-one-admin.yaml": one_admin,
         "deploy/generated-passwords.yaml": _PASSWORDS_HEAD + _allow_secrets(root / "deploy", text),
     }
-
-
-def _add_adoption(manifest: str) -> str:
-    """Add LLDAP_ADOPTION with its default as the first line of the ConfigMap.
-
-    A user may carry a line of their own for LLDAP_ADOPTION over from an earlier copy of the file,
-    and kubectl uses the last of two equal keys.
-    """
-    before, after = manifest.split("\ndata:\n")
-    return f"{before}\ndata:\n  LLDAP_ADOPTION: {Adoption.IF_UNPRIVILEGED}\n{after}"
 
 
 def _read_one_admin_values(deploy: Path) -> Object:

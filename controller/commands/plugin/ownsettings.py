@@ -17,7 +17,6 @@ from controller.configuration.config import VARIABLES
 
 _OPERATOR: Final = "lldap-operator"
 SHIPPED: Final = {
-    "LLDAP_ADOPTION": "IfUnprivileged",
     "LLDAP_URL": "http://lldap.lldap.svc:17170",
     "LLDAP_ADMIN_USERNAME": "admin",
     "LLDAP_INSTANCE": "default",

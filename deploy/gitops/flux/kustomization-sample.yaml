@@ -19,8 +19,8 @@ spec:
   retryInterval: 30s
   wait: true
   # Flux applies no new commit while it waits for health checks. A mistyped group can therefore
-  # delay a commit that disables an account by this long. Keep the timeout well below
-  # LLDAP_DELETION_DELAY_SECONDS, so that a revert of a deletion arrives in time.
+  # delay a commit that disables an account by this long. Keep the timeout well below the deletion
+  # delay, which is five minutes for a mass deletion by default, so that a revert arrives in time.
   timeout: 30s
   # Without these checks, Flux reports an object in dry-run as healthy, and also an LldapUser whose
   # group does not exist.
