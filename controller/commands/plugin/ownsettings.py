@@ -47,6 +47,9 @@ class OwnSettings:
         """Return whether the ConfigMap does not exist, although no other place has settings."""
         if not self.is_read or self._read() is not None:
             return False
+        # Kustomize keeps the settings in its own ConfigMap, whose name ends in a hash.
+        if f"{_OPERATOR}-config" not in self._container.config_maps():
+            return False
         # The shipped Deployment itself sets the Pod's name and namespace, and the paths of files.
         names = (e for e in VARIABLES if not e.startswith("pod_") and not e.endswith("_file"))
         return all(self._has_value(each, SHIPPED.get(each.upper(), "")) for each in names)

@@ -123,13 +123,14 @@ def test_recipe_with_kubectl_alone_gives_access_to_exactly_the_active_people(adm
 
 
 def become_team(admin):
-    """Let the shell go on as a member of team-a, who has only the role `edit` there."""
+    """Let the shell go on as a member of team-a, who has `edit` and the editor roles there."""
     cluster = admin.cluster
     cluster.kubectl("-n", "team-a", "create", "serviceaccount", "mia")
     # This API server has no controller that aggregates roles, so bind the parts of `edit`.
     selector = "--selector=rbac.authorization.k8s.io/aggregate-to-edit=true"
     parts = cluster.kubectl("get", "clusterroles", selector, "-o", "name").stdout.split()
-    for role in ("system:aggregate-to-view", *(each.partition("/")[2] for each in parts)):
+    editors = (f"lldap-operator-lldap{kind}-editor" for kind in ("user", "group", "membership"))
+    for role in ("system:aggregate-to-view", *(each.partition("/")[2] for each in parts), *editors):
         binding = [role.replace(":", "-"), f"--clusterrole={role}", "--serviceaccount=team-a:mia"]
         cluster.kubectl("-n", "team-a", "create", "rolebinding", *binding)
     # The walk's own plugin has the settings of the operator's Pod, which a team does not have.

@@ -23,7 +23,7 @@ def settings(cluster, folder, own=None, **flags):
 
 
 def test_discovery_reads_settings_of_kustomize_install_without_writing_password_to_disk(tmp_path):
-    stale = {"LLDAP_ADOPTION": "Always", "WATCH_NAMESPACES": "x", "HOME": "/home/ann"}
+    stale = {"LLDAP_DEAD_CLUSTERS": "old", "WATCH_NAMESPACES": "x", "HOME": "/home/ann"}
     found = settings(Cluster(secret(), folder="setups/one-admin"), tmp_path, stale)
     assert found["LLDAP_URL"] == "http://lldap.lldap.svc:17170"
     assert (found["POD_NAMESPACE"], found["LLDAP_RECYCLE_BIN_SECONDS"]) == (HOME, "7d")
