@@ -12,6 +12,7 @@ from controller.access.grants import (
     parse_record,
     stored_values,
 )
+from controller.access.overwrites import RecentWrites
 from controller.api.names import GRANTS_ATTRIBUTE
 from controller.harness import Resource
 from controller.ownership.signature import Signer
@@ -25,11 +26,15 @@ class GrantRecords:
     LldapUser. lldap lets people remove the attribute from their own account, and a copy is then
     used in its place. If the attribute has a lower revision than a copy, that reveals that lldap's
     database was restored.
+
+    `recent` adds the grants that another operator has overwritten. It is None in a command, which
+    writes no grants.
     """
 
-    def __init__(self, signer: Signer, instance: str) -> None:
+    def __init__(self, signer: Signer, instance: str, recent: RecentWrites | None = None) -> None:
         self._signer = signer
         self._instance = instance
+        self._recent = recent
         # This is the in-memory copy of each record of grants, keyed by the account's uuid.
         self._last_seen: dict[str, tuple[str, ...]] = {}
         # The lock guards `_holders` and `_generation`, and is held to replace a `_last_seen` value.
@@ -40,7 +45,11 @@ class GrantRecords:
         self._generation = 0
 
     def read(self, user: User, owner: Resource | None) -> GrantRecord:
-        """Return the account's record of grants, from a backup copy if the attribute is missing."""
+        """Return the account's record of grants, including what the attribute in lldap has lost."""
+        record = self._stored_or_copy(user, owner)
+        return self._recent.repeat(user, record) if self._recent else record
+
+    def _stored_or_copy(self, user: User, owner: Resource | None) -> GrantRecord:
         values = stored_values(user)
         # Do not replace an existing in-memory copy here, because a caller that does not hold the
         # account's lock may have passed an outdated `user`.
@@ -54,8 +63,13 @@ class GrantRecords:
             latest = max(latest, parse_record(self._copy_in_status(user, owner)).revision)
         return _distrust(record, latest) if latest > record.revision else record
 
-    def remember(self, user: User) -> None:
-        """Update the in-memory copy after the operator wrote the account's record of grants."""
+    def remember(self, user: User, before: User | None = None) -> None:
+        """Update the in-memory copy after the operator wrote the account's record of grants.
+
+        `before` is the version of the account that the write was based on.
+        """
+        if self._recent and before:
+            self._recent.add(before, user)
         with self._lock:
             self._last_seen[user.uuid] = stored_values(user)
             self._index_locked(user)
@@ -99,6 +113,8 @@ class GrantRecords:
                     self._index_locked(user)
                 for uuid in gone:
                     self._last_seen.pop(uuid, None)
+                if self._recent:
+                    self._recent.sweep()
             return set(self._holders.get(group_id, ()))
 
     def _index_locked(self, user: User) -> None:

@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 
 from controller.api import LLDAP_ATTRIBUTE_SCHEMA, LLDAP_GROUP, LLDAP_MEMBERSHIP, LLDAP_USER, Target
 from controller.api.names import GRANTS_ATTRIBUTE, OWNER_ATTRIBUTE, RECYCLE_BIN_ATTRIBUTE
-from controller.dispatch.dispatch import RECYCLE_BIN_NAMESPACE
+from controller.dispatch.dispatch import ENDED_GRANTS_NAMESPACE, RECYCLE_BIN_NAMESPACE
 from controller.harness import Resource
 from controller.kubernetes.cache import Cache, attribute_index_key, pair
 from controller.ownership.entries import Entry, describe_entry, is_built_in, kind_of, name_of
@@ -45,6 +45,7 @@ class DifferenceHandler:
     |---|---|
     | any field of an account or group | the objects that name or own it; its recycle bin key |
     | its existence, name, owner or grants | also its LldapMemberships, and its groups or members |
+    | an account's grants | also the account's own key (see `EndedGrants`), without any delay |
     | a membership | its LldapUser, LldapGroup and LldapMemberships; groups that include the group |
     | an attribute in the schema | its LldapAttributeSchemas, and the objects that use it |
 
@@ -75,6 +76,8 @@ class DifferenceHandler:
             delay = self._entry_delay(user)
             self._enqueue_disabled(user_id, delay)
             self._queue(self._of_user(user), self._shorten(user_id, delay))
+            if _have_grants_changed(user):
+                self._queue([(LLDAP_MEMBERSHIP.kind, f"{ENDED_GRANTS_NAMESPACE}/{user_id}")], 0.0)
         for group in found.groups.values():
             self._queue(self._of_group(group), self._entry_delay(group))
         for (user_id, group_id), has_joined in found.edges.items():
@@ -223,6 +226,14 @@ def _relevant_parts(entry: Entry | None) -> tuple[object, ...]:
         return ()
     names = (OWNER_ATTRIBUTE, GRANTS_ATTRIBUTE, RECYCLE_BIN_ATTRIBUTE)
     return (entry.uuid, name_of(entry), *map(entry.attributes.get, names))
+
+
+def _have_grants_changed(user: Difference[User]) -> bool:
+    """Return whether the record of grants of an existing account has changed."""
+    before, after = user
+    if before is None or after is None:
+        return False
+    return before.attributes.get(GRANTS_ATTRIBUTE) != after.attributes.get(GRANTS_ATTRIBUTE)
 
 
 def _keys(resources: Iterable[Resource]) -> Iterator[_Key]:

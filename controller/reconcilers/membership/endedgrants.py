@@ -3,7 +3,7 @@
 A grant can be marked as ended while its member stays in the group. For example, the grant had a
 former cluster id, which LLDAP_DEAD_CLUSTERS did not list yet. Normally the reconcile of the
 LldapUser or LldapGroup removes such a member later. If neither exists, the account gets a key of
-its own in the work queue.
+its own in the work queue. That key is also enqueued when the account's grants change in lldap.
 """
 
 import logging
@@ -47,6 +47,8 @@ class EndedGrants:
         """Remove the account from the groups of these grants, unless another grant keeps it."""
         view = self.cache_view()
         user = view.mirror.user(user_id)
+        if user is not None:
+            self._notice_changed_record(view, user)
         try:
             for grant in _unattended(view, user) if user else ():
                 groups = view.groups([grant.group_id])
@@ -58,6 +60,18 @@ class EndedGrants:
             _LOG.warning("the ended memberships of user %s have to wait: %s", user_id, why.message)
             return Result(rate_limited=True, error=error)
         return DONE
+
+    def _notice_changed_record(self, view: CacheView, user: User) -> None:
+        """Enqueue the LldapGroups for which the account has a grant although it is not a member.
+
+        Another operator's write can bring back a grant that was just erased. That grant would later
+        remove a member whom an admin adds in lldap.
+
+        Reading the record of grants also shows this version to `RecentWrites`, which would miss it
+        while the objects are paused.
+        """
+        granted = view.records.read(user, None).grants.keys()
+        self.members.recount(view, view.groups(granted - view.mirror.groups_of(user.id)))
 
 
 def _unattended(view: CacheView, user: User) -> list[Grant]:

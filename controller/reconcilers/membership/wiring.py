@@ -4,6 +4,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from controller.access.cacheview import CacheView
+from controller.access.overwrites import RecentWrites
 from controller.access.recovery import GrantRecords
 from controller.reconcilers.common.dependencies import SharedDependencies
 from controller.reconcilers.login.sessions import Sessions
@@ -29,7 +30,8 @@ class AccessDependencies:
 def build_access_dependencies(deps: SharedDependencies) -> AccessDependencies:
     """Build the components that the reconcilers share to add and remove group members."""
     directory = deps.directory
-    grants = GrantRecords(deps.signer, deps.settings.instance)
+    recent = RecentWrites(deps.settings, directory.mirror, deps.clock.monotonic)
+    grants = GrantRecords(deps.signer, deps.settings.instance, recent)
 
     def cache_view() -> CacheView:
         return CacheView(

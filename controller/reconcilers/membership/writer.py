@@ -369,6 +369,8 @@ class MembershipWriter:
     def _write_record(self, view: CacheView, user: User, record: GrantRecord) -> None:
         stored = parse_record(stored_values(user))
         record = record.without({key for key in record.group_ids if not view.mirror.group(key)})
+        if not stored_values(user):
+            record = _without_ended_foreign_grants(view, user, record)
         revision = next_revision(stored, record)
         owner = view.owner(user)
         if owner and is_suspended(owner) and owner.recorded.get("grants") and not record.group_ids:
@@ -377,9 +379,10 @@ class MembershipWriter:
             # fall back to that backup, and the erased grants would count again.
             revision = max(revision, 1)
         record = replace(record, revision=revision)
+        written = user
         if needs_write(record, user):
-            user = self._send_record(user, format_record(record, stored_values(user)))
-        self.records.remember(user)
+            written = self._send_record(user, format_record(record, stored_values(user)))
+        self.records.remember(written, before=user)
 
     def _send_record(self, user: User, values: tuple[str, ...]) -> User:
         update = (
@@ -439,6 +442,22 @@ def _is_left_to_user(view: CacheView, plan: AccessPlan, change: Leave) -> bool:
         and owner is not None
         and view.ownership.is_named_as_owner(owner, plan.account.user)
         and plan.stays_once_unblocked(change.decision)
+    )
+
+
+def _without_ended_foreign_grants(view: CacheView, user: User, copy: GrantRecord) -> GrantRecord:
+    """Drop the groups that the account has left and for which only other operators have grants.
+
+    Another operator removes the attribute when it erases the last grant. The backup copy still has
+    that grant, and must not bring it back.
+    """
+    return copy.without(
+        {
+            group_id
+            for group_id, grants in copy.grants.items()
+            if not view.mirror.member(user.id, group_id)
+            if all(each.author and not view.is_own(each.author) for each in grants)
+        }
     )
 
 
