@@ -101,6 +101,24 @@ def test_group_with_built_in_name_is_rejected(bed):
     assert "lldap_admin is a built-in group" in bed.message("LldapGroup", "admins")
 
 
+def test_group_gains_and_loses_members_of_included_group(bed, directory):
+    alice_in_devs(bed)
+    bed.group("wiki", includeGroups=["devs"])
+    bed.until(lambda: directory.has_group("wiki") and directory.members("wiki") == {"alice"})
+    bed.group("wiki")
+    bed.until(lambda: directory.members("wiki") == set())
+    assert directory.members("devs") == {"alice"}
+
+
+def test_exact_members_removes_member_added_in_lldap_after_a_minute(bed, directory):
+    alice_in_devs(bed)
+    directory.make_user("bob", "devs")
+    bed.group("devs", exactMembers=True)
+    bed.run(30, step=10)
+    assert directory.members("devs") == {"alice", "bob"}
+    bed.until(lambda: directory.members("devs") == {"alice"})
+
+
 def test_group_changes_and_errors_emit_events(bed):
     bed.group("devs")
     becomes(bed, "LldapGroup", "devs")
