@@ -1,4 +1,4 @@
-"""The `deletions` command, which lists held deletions and confirms all or some of them.
+"""The `deletions` command, which lists the recycle bin and confirms held deletions.
 
 If the guard against mass deletion is on, it holds the deletions when many objects are deleted at
 once. The accounts keep their passwords, and the groups their members, until an administrator
@@ -9,9 +9,9 @@ import argparse
 from collections.abc import Sequence
 from typing import Final
 
-from controller.access.lockout import seems_locked_out
-from controller.api import LLDAP_GROUP, RECONCILE_AT_ANNOTATION
-from controller.api.commands import command_line, folder_command
+from controller.access.lockout import is_locked_out, seems_locked_out
+from controller.api import LLDAP_GROUP, LLDAP_USER, RECONCILE_AT_ANNOTATION
+from controller.api.commands import command_line, folder_command, purge_command
 from controller.api.names import RECYCLE_BIN_ATTRIBUTE
 from controller.commands.checks.owners import describe_coming_loss
 from controller.commands.cluster.connections import admins_of
@@ -30,17 +30,16 @@ from controller.ownership.recyclestate import (
     describe_recycled,
     format_time,
     recycle_state,
-    recycled_entries,
 )
-from controller.reconcilers.recyclebin.massdeletion import deleted_near
+from controller.reconcilers.recyclebin.massdeletion import deleted_near, is_kept_by_hold
 from informers import ApiFailure, PatchType
-from lldap import Directory, LldapError, User
+from lldap import Directory, GroupWithMembers, LldapError, User
 from lldap.names import group_key
 
 NOT_HELD: Final = 1
 ERROR: Final = 2
 
-Held = tuple[Entry, RecycleState]
+Recycled = tuple[Entry, RecycleState]
 
 
 class NotHeldError(Exception):
@@ -51,7 +50,7 @@ def main(arguments: argparse.Namespace, servers: Servers) -> int:
     """Run the command and return its exit code. Raises ConfigError."""
     servers.use_operator()
     if (cluster := servers.cluster).value is None:
-        complain(f"the held deletions cannot be read: {cluster.mistake or cluster.check()}")
+        complain(f"the recycle bin cannot be read: {cluster.mistake or cluster.check()}")
         return ERROR
     try:
         return _run(arguments, servers, servers.client.read_directory())
@@ -66,29 +65,23 @@ def main(arguments: argparse.Namespace, servers: Servers) -> int:
 def _run(arguments: argparse.Namespace, servers: Servers, directory: Directory) -> int:
     settings = servers.settings
     entries: list[Entry] = [*directory.users, *directory.groups]
-    found = sorted(((e, s) for e in entries if (s := recycle_state(e)) and s.held), key=_full_name)
-    held = [each for each in found if each[1].is_of(settings)]
+    found = sorted(((e, s) for e in entries if (s := recycle_state(e))), key=_full_name)
+    own = [each for each in found if each[1].is_of(settings)]
     foreign = [each for each in found if not each[1].is_of(settings)]
+    held = [each for each in own if each[1].held]
     retained = _retained_with(held, directory, settings)
     names = [n for n in arguments.confirm or () if n.lower().removeprefix("user/") not in retained]
-    if chosen := {_full_name(each): each for each in (_find(held, name) for name in names)}:
-        _confirm(servers, list(chosen.values()))
-    elif not held:
-        say(f"no deletion is held{' by this operator' if foreign else ''}")
-    elif arguments.confirm_all:
-        _confirm(servers, held)
+    chosen = {_full_name(each): each for each in (_find(held, name) for name in names)}
+    if confirmed := held if arguments.confirm_all else [*chosen.values()]:
+        _confirm(servers, confirmed)
+        _warn_of_coming_losses(own)
     else:
-        _list(held, directory, settings.instance)
-    for entry, state in recycled_entries(entries, settings):
-        if not (state.held or state.is_locked_out):
-            loss = describe_coming_loss(entry, state)
-            complain(
-                printable(
-                    f"The deletion of {describe_recycled(entry, state)} goes ahead without a "
-                    f"confirmation: {loss}. To keep it, apply {kind_of(entry).kind} "
-                    f"{state.owner_attr.key} again before then."
-                )
-            )
+        if own:
+            _list(own, directory, settings)
+        if not held:
+            say(f"no deletion is held{' by this operator' if foreign else ''}")
+        if not found:
+            say("the recycle bin is empty")
     if retained:
         disable = folder_command(
             "disable", name_or_placeholder(retained), instance=settings.instance
@@ -103,7 +96,19 @@ def _run(arguments: argparse.Namespace, servers: Servers, directory: Directory) 
     return 0 if names == (arguments.confirm or []) else NOT_HELD
 
 
-def _retained_with(held: Sequence[Held], directory: Directory, settings: Settings) -> list[str]:
+def _warn_of_coming_losses(recycled: Sequence[Recycled]) -> None:
+    for entry, state in recycled:
+        if not (state.held or state.is_locked_out):
+            complain(
+                printable(
+                    f"The deletion of {describe_recycled(entry, state)} goes ahead without a "
+                    f"confirmation: {describe_coming_loss(entry, state)}. To keep it, apply "
+                    f"{kind_of(entry).kind} {state.owner_attr.key} again before then."
+                )
+            )
+
+
+def _retained_with(held: Sequence[Recycled], directory: Directory, settings: Settings) -> list[str]:
     """Return the retained accounts whose LldapUsers were deleted along with the held deletions.
 
     A retained account stays in lldap after its LldapUser is deleted. It can still log in even if
@@ -115,24 +120,27 @@ def _retained_with(held: Sequence[Held], directory: Directory, settings: Setting
     return sorted({name_of(user) for found in near for _, user in found})
 
 
-def _list_foreign(foreign: Sequence[Held], servers: Servers) -> None:
-    holders: dict[tuple[str, str], list[Held]] = {}
+def _list_foreign(foreign: Sequence[Recycled], servers: Servers) -> None:
+    holders: dict[tuple[str, str], list[Recycled]] = {}
     for entry, state in foreign:
         holders.setdefault((state.owner_attr.cluster, state.owner_attr.instance), []).append(
             (entry, state)
         )
-    for (cluster, instance), held in holders.items():
-        names = ", ".join(map(_full_name, held))
+    for (cluster, instance), recycled in holders.items():
+        names = ", ".join(
+            _full_name(each) + (" (held)" if each[1].held else "") for each in recycled
+        )
         is_same = instance == servers.settings.instance
         advice = f" {how_to_replace(servers.installed_operator, cluster)}." if is_same else ""
-        complain(printable(f"Cluster {cluster}, instance {instance}, holds {names}.{advice}"))
+        where = f"The recycle bin of cluster {cluster}, instance {instance}"
+        complain(printable(f"{where}, has {names}.{advice}"))
 
 
-def _full_name(held: Held) -> str:
-    return describe_recycled(*held).replace(" ", "/", 1)
+def _full_name(recycled: Recycled) -> str:
+    return describe_recycled(*recycled).replace(" ", "/", 1)
 
 
-def _find(held: Sequence[Held], name: str) -> Held:
+def _find(held: Sequence[Recycled], name: str) -> Recycled:
     key = group_key(name)
     found = [each for each in held if group_key(_full_name(each)) == key]
     found = found or [each for each in held if group_key(each[1].name) == key]
@@ -147,31 +155,46 @@ def _find(held: Sequence[Held], name: str) -> Held:
     return found[0]
 
 
-def _list(held: Sequence[Held], directory: Directory, instance: str) -> None:
+def _list(recycled: Sequence[Recycled], directory: Directory, settings: Settings) -> None:
     admins = admins_of(directory)
-    rows = [("NAME", "OBJECT", "DELETED", "STATE")]
-    for entry, state in held:
-        message = "can still log in" if isinstance(entry, User) else "keeps its members"
-        message += ", as an admin" if entry.id in admins else ""
-        message += f"; {describe_coming_loss(entry, state)}"
-        rows.append(
-            (
-                _full_name((entry, state)),
-                state.owner_attr.key,
-                format_time(state.deleted_at),
-                message,
-            )
-        )
+    held = [state for _, state in recycled if state.held]
+    rows = [("NAME", "OBJECT", "DELETED", "KEPT UNTIL", "STATE")]
+    for entry, state in recycled:
+        access = _describe_access(entry, state, is_admin=entry.id in admins)
+        if not state.held and is_kept_by_hold(settings, state, held):
+            access += "; kept longer while the deletion that it was part of is held"
+        until = "held" if state.held else format_time(state.delete_at)
+        deleted = format_time(state.deleted_at)
+        rows.append((_full_name((entry, state)), state.owner_attr.key, deleted, until, access))
     for line in table(rows):
         say(line)
-    confirm = command_line("deletions", "--confirm-all", instance=instance)
-    complain(
-        f"To keep them, apply their objects again. To destroy the passwords and empty the groups, "
-        f"run {confirm}, or name some with --confirm."
-    )
+    instance = settings.instance
+    adopt = folder_command("adopt", "NAME", instance=instance)
+    complain(f"To restore one, apply its file, or the one that {adopt} writes.")
+    if held:
+        confirm = command_line("deletions", "--confirm-all", instance=instance)
+        complain(
+            f"To destroy the passwords and empty the groups that are held, run {confirm}, or name "
+            "some with --confirm."
+        )
+    else:
+        purge = purge_command(LLDAP_USER, "NAME", instance)
+        complain(f"To delete accounts for good now, run {purge}. For groups, write --group.")
 
 
-def _confirm(servers: Servers, held: Sequence[Held]) -> None:
+def _describe_access(entry: Entry, state: RecycleState, *, is_admin: bool) -> str:
+    """Return what access an entry in the recycle bin still gives, and until when."""
+    is_user = isinstance(entry, User)
+    if isinstance(entry, User) and is_locked_out(entry):
+        return "disabled"
+    if state.is_locked_out and not state.held:
+        is_done = isinstance(entry, GroupWithMembers) and not entry.members
+        return "emptied" if is_done else f"is being {'disabled' if is_user else 'emptied'}"
+    access = "can still log in" if is_user else "keeps its members"
+    return f"{access}{', as an admin' if is_admin else ''}; {describe_coming_loss(entry, state)}"
+
+
+def _confirm(servers: Servers, held: Sequence[Recycled]) -> None:
     """Confirm the held deletions, by updating the recycle bin attribute of each account or group.
 
     The operator carries out the deletions later. If a new object has restored an entry meanwhile,

@@ -1,7 +1,8 @@
-"""The `purge` command, which permanently deletes one account or group in the recycle bin."""
+"""The `purge` command, which permanently deletes accounts and groups in the recycle bin."""
 
 import argparse
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
+from functools import cached_property, partial
 
 from controller.api import LLDAP_ATTRIBUTE_SCHEMA
 from controller.api.commands import command_line, entry_option
@@ -10,7 +11,8 @@ from controller.commands.cluster.connections import OperatorDeployment, listed
 from controller.commands.cluster.installers import how_to_replace
 from controller.commands.servers import Servers
 from controller.commands.terminal.output import complain, say
-from controller.configuration.config import CredentialsError
+from controller.commands.terminal.text import join_names
+from controller.configuration.config import CredentialsError, mistaken
 from controller.configuration.settings import Settings
 from controller.dispatch.errors import explain_probe
 from controller.harness import Resource
@@ -34,9 +36,9 @@ from controller.ownership.status import OwnershipStatus
 from controller.reconcilers.login.binding import strong_password
 from controller.reconcilers.login.sessions import describe_deleted
 from informers import ApiFailure, RestClient
-from lldap import Client, LldapError, NotFound, Target, User
+from lldap import Client, GroupWithMembers, LldapError, NotFound, Target, User
 from lldap.errors import SessionsRemain
-from lldap.names import group_key
+from lldap.names import group_key, user_key
 from lldap.passwords import Passwords
 
 FAILED = 1
@@ -48,6 +50,8 @@ Say = Callable[[str], None]
 
 def main(arguments: argparse.Namespace, servers: Servers) -> int:
     """Run the command and return its exit code. Raises ConfigError."""
+    if not (arguments.user or arguments.group):
+        raise mistaken("--user", "is missing. Name accounts with --user, or groups with --group")
     servers.use_operator()
     complain(servers.describe())
     if (cluster := servers.cluster).value is None:
@@ -63,11 +67,11 @@ def main(arguments: argparse.Namespace, servers: Servers) -> int:
         complain=complain,
         operator=servers.installed_operator,
     )
-    return purge.run(user=arguments.user, group=arguments.group, dry_run=arguments.dry_run)
+    return purge.run(arguments.user, arguments.group, dry_run=arguments.dry_run)
 
 
 class Purge:
-    """Deletes an account or group, if it is in the recycle bin of this cluster and instance."""
+    """Deletes accounts and groups, if they are in the recycle bin of this cluster and instance."""
 
     def __init__(
         self,
@@ -89,27 +93,46 @@ class Purge:
         self._passwords = passwords
         self._say = say
         self._complain = complain or say
+        self._has_deleted_user = False
 
-    def run(
-        self, *, user: str | None = None, group: str | None = None, dry_run: bool = False
-    ) -> int:
-        """Delete the named user or group, and return the exit code."""
-        label = f"group {group}" if user is None else f"user {user}"
+    def run(self, users: Sequence[str], groups: Sequence[str], *, dry_run: bool = False) -> int:
+        """Delete the named users and groups, and return the exit code.
+
+        A refused name does not stop the others. A failed request to lldap does, because further
+        requests would add load to an lldap that may be slow already.
+        """
+        named: dict[str, Callable[[], Entry | None]] = {
+            **{f"user {each}": partial(self._client.user, each) for each in map(user_key, users)},
+            **{f"group {each}": partial(self._find_group, each) for each in groups},
+        }
+        done: list[bool] = []
         try:
-            entry = self._find_group(group or "") if user is None else self._find_user(user)
-            state = recycle_state(entry) if entry else None
-            if entry is None or state is None:
-                doctor = command_line("doctor", instance=self._settings.instance)
-                self._complain(f"{label} is not in the recycle bin; {doctor} lists its contents")
-                return FAILED
-            if refusal := self._refusal(entry, state):
-                self._complain(f"nothing was deleted: {refusal}")
-                return FAILED
-            if not dry_run:
-                self._delete(entry)
+            for label, find in named.items():
+                done.append(self._purge(label, find, dry_run=dry_run))
         except (LldapError, CredentialsError) as error:
-            self._complain(f"{label} may still be in lldap: {explain_probe(error).message}")
-            return FAILED
+            left = join_names([*named][len(done) :])
+            self._complain(f"{left} may still be in lldap: {explain_probe(error).message}")
+        if self._has_deleted_user:
+            self._complain(_BEFORE_REUSE)
+        return 0 if sum(done) == len(named) else FAILED
+
+    def _purge(self, label: str, find: Callable[[], Entry | None], *, dry_run: bool) -> bool:
+        """Delete the entry that `find` reads, and return whether nothing of it is left."""
+        try:
+            entry = find()
+        except NotFound:
+            entry = None
+        state = recycle_state(entry) if entry else None
+        if entry is None or state is None:
+            deletions = command_line("deletions", instance=self._settings.instance)
+            self._complain(f"{label} is not in the recycle bin; {deletions} lists its contents")
+            return False
+        if refusal := self._refusal(entry, state):
+            self._complain(f"{label} was not deleted: {refusal}")
+            return False
+        if not dry_run:
+            self._delete(entry)
+        self._has_deleted_user |= isinstance(entry, User)
         verb = "would be deleted" if dry_run else "was deleted"
         self._say(f"{describe_recycled(entry, state)} of {state.owner_attr.key} {verb} in lldap")
         done = [
@@ -117,28 +140,24 @@ class Purge:
             for each in leftover_attributes(entry, state)
         ]
         done.append(not state.secret or self._delete_secret(state, dry_run=dry_run))
-        if isinstance(entry, User):
-            self._complain(_BEFORE_REUSE)
-        return 0 if all(done) else FAILED
-
-    def _find_user(self, name: str) -> Entry | None:
-        try:
-            return self._client.user(name)
-        except NotFound:
-            return None
+        return all(done)
 
     def _find_group(self, name: str) -> Entry | None:
         """Find a group in the recycle bin by its original or its current name.
 
         If several groups match, prefer those of this operator, and then the most recently deleted.
         """
-        states = ((each, recycle_state(each)) for each in self._client.read_directory().groups)
+        states = ((each, recycle_state(each)) for each in self._groups)
         found = [
             (state.is_of(self._settings), state.deleted_at, group.id)
             for group, state in states
             if state and group_key(name) in {group_key(state.name), name_of(group)}
         ]
         return self._client.group(max(found)[-1]) if found else None
+
+    @cached_property
+    def _groups(self) -> Sequence[GroupWithMembers]:
+        return self._client.read_directory().groups
 
     def _refusal(self, entry: Entry, state: RecycleState) -> str:
         """Return why the account or group must not be purged, or "" if it may be purged."""

@@ -131,8 +131,9 @@ COMMANDS = {
     ),
     "deletions": Command(
         "deletions",
-        "list or confirm held deletions",
-        "Lists the held deletions. A confirmed account loses its password, a group its members.",
+        "list the recycle bin, or confirm held deletions",
+        "Lists the recycle bin. If you confirm a held deletion, an account loses its password, "
+        "and a group its members.",
         "0 listed or confirmed, 1 a name is not held, 2 an error",
         ("", "--confirm carol dave"),
         entries.add_deletions,
@@ -159,11 +160,11 @@ COMMANDS = {
     ),
     "purge": Command(
         "purge",
-        "delete a user or group in the recycle bin at once",
-        "Deletes one account, with its generated Secret, or one group that is in the recycle bin. "
+        "delete users or groups in the recycle bin at once",
+        "Deletes accounts, with their generated Secrets, and groups that are in the recycle bin. "
         "This cannot be undone.",
         "0 deleted, 1 not in the recycle bin or not deleted, 2 the command could not start",
-        ("--user carol --dry-run", "--group book-club"),
+        ("--user carol dave --dry-run", "--group book-club"),
         entries.add_purge,
     ),
     "validate": Command(

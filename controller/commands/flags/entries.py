@@ -52,9 +52,13 @@ def add_release(parser: argparse.ArgumentParser) -> None:
 
 def add_purge(parser: argparse.ArgumentParser) -> None:
     """Add the flags of `purge`."""
-    which = parser.add_mutually_exclusive_group(required=True)
-    which.add_argument("--user", metavar="NAME", help="The username of the account.")
-    which.add_argument("--group", metavar="NAME", help="The name that the group had.")
+    for option, meaning in (
+        ("--user", "The usernames of the accounts."),
+        ("--group", "The names that the groups had."),
+    ):
+        parser.add_argument(
+            option, nargs="+", action="extend", default=[], metavar="NAME", help=meaning
+        )
     parser.add_argument("--dry-run", action="store_true", help="Only say what would be deleted.")
 
 

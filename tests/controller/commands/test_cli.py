@@ -172,14 +172,15 @@ def test_command_help_fits_40_lines_and_has_two_valid_examples(command):
 @pytest.mark.parametrize(
     ("line", "option", "kept"),
     [
-        ("purge --user a --user b", "--user", {"user": "b"}),
+        ("access --user a --user b", "--user", {"user": "b"}),
+        ("purge --user a b --user c", "", {"user": ["a", "b", "c"]}),
         ("access -o text --output json", "--output", {"output": "json"}),
         ("disable x -n a --namespace=b", "--namespace", {"namespace": "b"}),
         ("run --workers 1 --workers 2", "--workers", {"workers": "2"}),
         ("--context a -n b version", "", {"command": "version"}),
         ("help --context a -n b", "", {"command": "help"}),
         ("completion bash --kubeconfig a -n b", "", {"command": "completion"}),
-        ("purge --user b --user b", "", {"user": "b"}),
+        ("access --user b --user b", "", {"user": "b"}),
         ("create user x --group a --group b", "", {"group": ["a", "b"]}),
     ],
 )

@@ -70,7 +70,8 @@ def test_commands_report_mass_deletion_as_held_until_confirmed(bed):
     assert [has_own_password(bed, each) for each in PEOPLE] == [False, False, True]
     assert command(bed, "deletions", "--confirm-all")[0] == 0
     bed.settle()
-    assert (command(bed, "deletions"), doctor(bed)) == ((0, "no deletion is held\n"), "")
+    code, said = command(bed, "deletions")
+    assert (code, said.splitlines()[-1], doctor(bed)) == (0, "no deletion is held", "")
     assert not Directory(bed).has_group("staff")
 
 

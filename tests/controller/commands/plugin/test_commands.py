@@ -193,7 +193,7 @@ def test_advised_commands_include_context_flag_on_stdout_and_stderr(plugin_bed):
     plugin_bed.cluster.one("Deployment")["spec"]["replicas"] = 0
     out = plugin_bed.run("doctor", "--namespace", "lldap-operator")[1]
     assert "kubectl --context prod -n lldap-operator scale deployment" in out
-    assert "`kubectl lldap doctor --context prod`" in plugin_bed.run("purge", "--user=bob")[2]
+    assert "`kubectl lldap deletions --context prod`" in plugin_bed.run("purge", "--user=bob")[2]
 
 
 def test_access_treats_namespace_flag_as_namespace_of_operator(plugin_bed):

@@ -274,7 +274,7 @@ def test_deletions_command_names_deletions_held_by_other_cluster(bed):
     rebuild_cluster(bed, cluster="new")
     environ = docsetups.ONE_ADMIN | settings_of(bed) | {"LLDAP_CLUSTER_ID": "new"}
     said = command(bed, "deletions", "--confirm-all", environ=environ)[1]
-    assert "holds user/ann, user/ben, user/cem." in said
+    assert "has user/ann (held), user/ben (held), user/cem (held)." in said
     assert f"LLDAP_CLUSTER_ID={CLUSTER}" in said
     assert held(bed) == set()
     assert can_log_in(bed) == set(PEOPLE)

@@ -65,7 +65,8 @@ def test_mass_deletion_in_one_namespace_does_not_hold_leaver_of_another(bed, res
     delete(bed, "orders")
     assert held(bed) == set(APPS)
     assert "3 or more LldapUsers were deleted in the namespace apps" in last_warning(bed, "till")
-    assert "deletion of user ann goes ahead" in said_by(bed, "deletions")
+    (row,) = (each for each in said_by(bed, "deletions").splitlines() if "user/ann" in each)
+    assert ("password is destroyed at 20" in row, "held" in row) == (True, False)
     wait(bed, PAST_THE_DELAY)
     assert can_log_in(bed) == {"ben", *APPS}
     assert "but not while" not in said_by(bed, "doctor")

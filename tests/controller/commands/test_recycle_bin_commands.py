@@ -1,0 +1,113 @@
+"""Tests that `deletions` lists the whole recycle bin, and that `purge` takes several names."""
+
+import re
+
+import pytest
+
+from controller.ownership.recyclestate import format_time
+from sandbox.lldap import faults
+from tests.support.commandline import run_on, settings_of
+from tests.support.oneadmin import GROUP, PAST_THE_DELAY, in_bin, wait
+
+
+def run(cli_bed, line):
+    """Run a command with none of the recycle bin's settings, because the entries have the times."""
+    return run_on(cli_bed.bed, *line.split(), environ=settings_of(cli_bed.bed))
+
+
+def rows(cli_bed):
+    header, *lines = (re.split("  +", each) for each in run(cli_bed, "deletions").out.splitlines())
+    return {each[0]: dict(zip(header, each, strict=True)) for each in lines if each[1:]}
+
+
+@pytest.fixture
+def deleted(cli_bed):
+    """Return a CliBed that has bob, carol and the group chess in its recycle bin, and no hold."""
+    cli_bed.bed.group("chess")
+    wait(cli_bed.bed)
+    cli_bed.web_ui.add("dave", "chess")
+    cli_bed.bed.delete(GROUP, "chess")
+    cli_bed.delete("bob", "carol")
+    return cli_bed
+
+
+def test_deletions_says_that_the_recycle_bin_is_empty(cli_bed):
+    assert tuple(run(cli_bed, "deletions")) == (
+        0,
+        "no deletion is held\nthe recycle bin is empty\n",
+        "",
+    )
+
+
+def test_deletions_lists_entries_that_are_not_held_with_their_stored_times(deleted):
+    _, state = in_bin(deleted.bed)["bob"]
+    lock_out = format_time(state.lock_out_at)
+    listed = rows(deleted)
+    assert list(listed) == ["group/chess", "user/bob", "user/carol"]
+    assert listed["user/bob"] == {
+        "NAME": "user/bob",
+        "OBJECT": "people/bob",
+        "DELETED": format_time(state.deleted_at),
+        "KEPT UNTIL": format_time(state.delete_at),
+        "STATE": f"can still log in; its password is destroyed at {lock_out}",
+    }
+    assert listed["group/chess"]["STATE"].startswith("keeps its members; 1 member loses")
+    wait(deleted.bed, PAST_THE_DELAY)
+    assert [each["STATE"] for each in rows(deleted).values()] == ["emptied", "disabled", "disabled"]
+
+
+def test_deletions_tells_held_entries_from_earlier_ones(cli_bed):
+    cli_bed.bed.user("erin")
+    wait(cli_bed.bed)
+    cli_bed.delete("erin")
+    wait(cli_bed.bed, PAST_THE_DELAY)
+    cli_bed.delete("bob", "carol", "dave")
+    is_held = {name: each["KEPT UNTIL"] == "held" for name, each in rows(cli_bed).items()}
+    assert is_held == {"user/bob": True, "user/carol": True, "user/dave": True, "user/erin": False}
+    assert "erin" not in cli_bed.must("deletions --confirm-all")
+
+
+def test_confirming_names_a_deletion_that_goes_ahead_without_a_hold(cli_bed):
+    cli_bed.bed.group("chess")
+    cli_bed.delete("bob", "carol", "dave")
+    wait(cli_bed.bed, PAST_THE_DELAY)
+    cli_bed.bed.delete(GROUP, "chess")
+    wait(cli_bed.bed)
+    assert "deletion of group chess goes ahead" in cli_bed.must("deletions --confirm bob")
+
+
+@pytest.mark.parametrize("users", ["--user bob carol", "--user bob --user Carol --user BOB"])
+def test_purge_deletes_all_named_users_and_groups(deleted, users):
+    assert run(deleted, f"purge {users} --group chess --dry-run").out.count("would be") == 3
+    assert len(in_bin(deleted.bed)) == 3
+    code, out, err = run(deleted, f"purge {users} --group chess")
+    assert (code, out.count("was deleted in lldap"), err.count("before you reuse")) == (0, 3, 1)
+    assert in_bin(deleted.bed) == {}
+
+
+def test_purge_continues_after_a_name_that_is_not_in_the_recycle_bin(deleted):
+    code, _, err = run(deleted, "purge --user dave nobody bob --group family")
+    assert (code, err.count("is not in the recycle bin")) == (1, 3)
+    assert (set(in_bin(deleted.bed)), deleted.logs_in("dave")) == ({"carol", "chess"}, True)
+
+
+def test_purge_sends_nothing_more_after_a_failed_request(deleted):
+    calls = []
+
+    def fail_for_carol(call, forward):
+        if calls or b"carol" in call.data:
+            calls.append(call)
+            return faults.refuse(call, forward)
+        return forward(call)
+
+    deleted.bed.lldap.hooks.append(fail_for_carol)
+    code, _, err = run(deleted, "purge --user bob carol --group chess")
+    deleted.bed.lldap.hooks.clear()
+    assert (code, len(calls)) == (1, 1)
+    assert "user carol, group chess may still be in lldap" in err
+    assert set(in_bin(deleted.bed)) == {"carol", "chess"}
+
+
+def test_purge_without_a_name_is_a_mistake(deleted):
+    code, _, err = run(deleted, "purge")
+    assert (code, "Name accounts with --user" in err, len(in_bin(deleted.bed))) == (2, True, 3)
