@@ -29,7 +29,7 @@ REASON = '{.status.conditions[?(@.type=="Ready")].reason}'
         ("deletions", "exec deployment/op -- lldap-operator deletions"),
         ("disable a --output accounts", "exec -it deployment/op -- lldap-operator disable a"),
         (
-            "adopt --output accounts -- -a",
+            "adopt --invite --output accounts -- -a",
             "exec deployment/op -- lldap-operator adopt --invite -- -a",
         ),
         (

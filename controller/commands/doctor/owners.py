@@ -8,7 +8,7 @@ from collections import defaultdict
 from controller.access.lockout import seems_locked_out
 from controller.access.privileges import gives_privileges
 from controller.api import webui
-from controller.api.commands import command_line, folder_command
+from controller.api.commands import FOLDER, account_command, command_line
 from controller.api.names import FORMER_OWNER_ATTRIBUTE, OWNER_ATTRIBUTE, RECYCLE_BIN_ATTRIBUTE
 from controller.commands.checks.owners import invited, label_of
 from controller.commands.doctor.findings import DoctorFindings
@@ -76,11 +76,13 @@ def check_owners(site: Inventory, findings: DoctorFindings, *, reported: list[Us
         fix = f"apply their files. To keep them without objects, {clear}"
         findings.note("owners", f"owned by objects that no longer exist: {join_names(dead)}", fix)
     if privileged:
+        # In another namespace, the objects would need the built-in groups opened to it.
+        options = ("-n", site.settings.virtual_group_namespace, "--invite", *FOLDER)
+        adopt = account_command("adopt", *privileged, options=options, instance=instance)
         findings.note(
             "privileged accounts",
             f"no object for {join_names([*privileged.values()])}",
-            f"run {folder_command('adopt', *privileged, instance=instance)} and apply the "
-            "manifests. If an account should not be in the group, "
+            f"run {adopt} and apply the manifests. If an account should not be in the group, "
             f"{webui.remove_from_group('the account')}",
         )
     else:

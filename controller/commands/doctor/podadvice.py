@@ -24,11 +24,9 @@ def for_pod(text: str, pod: OperatorDeployment | None) -> str:
     def in_pod(found: re.Match[str]) -> str:
         command = found[1]
         arguments = _FOLDER.sub(lambda each: each[1] or "", found[2])
-        # The object may not adopt its account without an invitation if LLDAP_ADOPTION is Never.
-        invite = " --invite" if command == "adopt" else ""
         terminal = " -it" if command in _ASKING else ""
         start = f"kubectl -n {pod.namespace} exec{terminal} deployment/{pod.name} -- lldap-operator"
-        return f"`{start} {command}{invite}{arguments}`"
+        return f"`{start} {command}{arguments}`"
 
     return _PLUGIN.sub(in_pod, text)
 
@@ -40,5 +38,5 @@ def disable_command(username: str, instance: str, pod: OperatorDeployment | None
     """
     if pod is None:
         return folder_command("disable", username, instance=instance)
-    adopt = account_command("adopt", username, instance=instance)
+    adopt = account_command("adopt", username, options=("--invite",), instance=instance)
     return f"disabled: true in the manifest, and apply it. If there is none, {adopt} prints one"

@@ -11,7 +11,7 @@ from controller.api import LLDAP_USER, PasswordPolicy
 from controller.api.specs import find_violations
 from controller.commands.exporting import export
 from controller.commands.exporting.consequences import note_variables
-from controller.commands.exporting.namespaces import can_lock_out
+from controller.commands.exporting.namespaces import can_lock_out, needs_invitation
 from controller.commands.flags.migrate import add_adopt
 from controller.commands.servers import Servers
 from controller.commands.terminal.text import quoted
@@ -37,10 +37,13 @@ _PLACE: Final = ("lldap_instance", "lldap_virtual_group_namespace")
 
 
 class AdoptedUser(NamedTuple):
-    """A new LldapUser for an unmanaged account, and whether that object may disable the account."""
+    """A new LldapUser for an unmanaged account."""
 
     manifest: Manifest
+    account: User
     can_lock_out: bool
+    """Whether the object's namespace may disable the account, given the account's groups."""
+    needs_invitation: bool
 
 
 def adopted_user(
@@ -70,7 +73,12 @@ def adopted_user(
     if user is None or account is None:
         sys.stderr.write("".join(each for each in lines if each.startswith(f"# {LEFT_OUT}")))
         return None
-    adopted = AdoptedUser(user, can_lock_out(account, user.namespace, content))
+    adopted = AdoptedUser(
+        user,
+        account,
+        can_lock_out=can_lock_out(account, user.namespace, content),
+        needs_invitation=needs_invitation(account, user.namespace, content),
+    )
     if adopted.can_lock_out:
         sys.stderr.write("".join(lines))
         note_variables([user], Report(sys.stderr))

@@ -1,8 +1,9 @@
 """Predicts whether the operator will let a new object in a given namespace adopt an lldap entry.
 
-An object outside the namespace of the built-in groups normally needs an invitation to adopt an
-admin, or a group that has members. This matters because a kustomization may put new files into
-another namespace, such as that of lldap itself. The checks that the operator itself makes are in
+By default, each adoption needs an invitation. With LLDAP_ADOPTION=IfUnprivileged, only an object
+outside the namespace of the built-in groups needs one, for an admin or a group that has members.
+The namespace matters because a kustomization may put new files into another one, such as that of
+lldap itself. The checks that the operator itself makes are in
 controller/ownership/adoption.py and controller/access/privileges.py.
 """
 
@@ -32,9 +33,9 @@ def check_adoption(
     not read.
 
     `folders_namespace` is the default namespace that was derived from the output folder. It is None
-    if the command line named a namespace, or if no namespace could be derived. If the derived
-    namespace causes a refusal, raise ConfigError so that nothing is written. Otherwise the new
-    files would keep the wrong namespace when the command is repeated.
+    if the command line named a namespace, or if no namespace could be derived. If an entry belongs
+    in another namespace than the derived one, raise ConfigError so that nothing is written.
+    Otherwise the new files would keep the wrong namespace when the command is repeated.
     """
     if (settings := content.live_objects.settings) is None:
         return
@@ -44,50 +45,64 @@ def check_adoption(
         if isinstance(each, User) or name_of(each) not in BUILT_IN_GROUPS
     }
     kinds = {kind_of(each).kind: kind_of(each) for each in entries.values()}
+    # If every adoption needs an invitation, another namespace helps only a protected account.
+    always_invites = settings.adoption is Adoption.NEVER
+    is_misplaced = _is_protected if always_invites else _is_too_privileged
     refused: dict[str, list[str]] = {}
     uninvited = []
     for manifest in (each for each in made if each.kind in kinds):
         (lldap_name,) = targets_of(kinds[manifest.kind])(manifest.body)
         entry = entries.get((manifest.kind, lldap_name))
-        if entry and _is_too_privileged(entry, manifest.namespace, content):
+        if entry is None or not _needs_adoption(entry, manifest.namespace, content):
+            continue
+        if is_misplaced(entry, manifest.namespace, content):
             refused.setdefault(manifest.namespace, []).append(entry_label(entry))
-        elif entry and _needs_adoption(entry, manifest.namespace, content):
+        elif always_invites:
             uninvited.append(entry_label(entry))
-    if uninvited and settings.adoption is Adoption.NEVER:
-        report.note(
-            "LLDAP_ADOPTION is Never, so the new objects may not adopt "
-            f"{join_names(sorted(uninvited))}. Before you apply them, run this command again "
-            "with --invite"
-        )
     trusted = settings.virtual_group_namespace
     for namespace, names in refused.items():
-        problem = (
-            f"objects in the namespace {namespace} may not adopt {join_names(sorted(names))}. "
-            f"Admins, and groups that have members, belong in the namespace {trusted}: use "
+        advice = (
+            f"Members of built-in groups belong in the namespace {trusted}: first run this command "
+            f"for only them, with --namespace {trusted} --invite and a folder that is applied there"
+            if always_invites
+            else f"Admins, and groups that have members, belong in the namespace {trusted}: use "
             f"--namespace {trusted} and a folder that is applied there. Or add --invite to allow "
             f"them in {namespace}"
+        )
+        problem = (
+            f"objects in the namespace {namespace} may not adopt {join_names(sorted(names))}. "
+            + advice
         )
         if namespace == folders_namespace:
             why = f"puts new objects into {namespace}, so nothing was written: {problem}."
             raise mistaken("--output", why)
         report.note(problem)
+    if uninvited:
+        report.note(
+            f"the new objects need an invitation to adopt {join_names(sorted(uninvited))}. Before "
+            "you apply them, run this command again with --invite"
+        )
 
 
 def can_lock_out(user: User, namespace: str, content: Content) -> bool:
     """Return whether a new LldapUser in `namespace` may disable the account, given its groups.
 
-    The result is True if the cluster was not read.
+    An invitation would let the namespace adopt a member of another namespace's group. The result
+    is False all the same, because a lock-out must not hand such an account to the namespace. The
+    result is True if the cluster was not read.
+    """
+    is_protected = _is_protected(user, namespace, content)
+    return not (is_protected or _is_too_privileged(user, namespace, content))
+
+
+def needs_invitation(entry: Entry, namespace: str, content: Content) -> bool:
+    """Return whether LLDAP_ADOPTION=Never keeps a new object in `namespace` from the entry.
+
+    The result is False if the cluster was not read.
     """
     settings = content.live_objects.settings
-    if settings is None or settings.may_write_privileged(namespace):
-        return True
-    # If the account is in a built-in group that does not allow the namespace, the LldapUser
-    # normally cannot adopt the account even with an invitation, and reports ProtectedAccount.
-    is_protected = any(
-        name_of(each) in BUILT_IN_GROUPS and not _allows(each, namespace, content)
-        for each in _groups_of(user, content)
-    )
-    return not (is_protected or _is_too_privileged(user, namespace, content))
+    is_never = settings is not None and settings.adoption is Adoption.NEVER
+    return is_never and not _was_owned(entry, namespace, content)
 
 
 def _needs_adoption(entry: Entry, namespace: str, content: Content) -> bool:
@@ -96,10 +111,33 @@ def _needs_adoption(entry: Entry, namespace: str, content: Content) -> bool:
     It does not if the entry already has an object, is invited there, or was owned there before.
     """
     owner_attr = parse_owner(entry.attributes)
-    former = last_owner(entry)
     is_invited = isinstance(owner_attr, Invitation) and owner_attr.namespace == namespace
-    was_owned = former is not None and former.namespace == namespace
+    was_owned = _was_owned(entry, namespace, content)
     return not (is_invited or was_owned or content.live_objects.has_object(entry))
+
+
+def _was_owned(entry: Entry, namespace: str, content: Content) -> bool:
+    """Return whether the entry's last owner was an object of this operator in `namespace`."""
+    settings = content.live_objects.settings
+    former = last_owner(entry)
+    if settings is None or former is None or former.namespace != namespace:
+        return False
+    return settings.is_responsible_for(former.cluster, former.instance)
+
+
+def _is_protected(entry: Entry, namespace: str, content: Content) -> bool:
+    """Return whether the entry is an account in a built-in group that disallows `namespace`.
+
+    An LldapUser there normally cannot adopt the account even with an invitation, and reports
+    ProtectedAccount.
+    """
+    settings = content.live_objects.settings
+    if settings is None or settings.may_write_privileged(namespace):
+        return False
+    return isinstance(entry, User) and any(
+        name_of(each) in BUILT_IN_GROUPS and not _allows(each, namespace, content)
+        for each in _groups_of(entry, content)
+    )
 
 
 def _is_too_privileged(entry: Entry, namespace: str, content: Content) -> bool:

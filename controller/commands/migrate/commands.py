@@ -127,9 +127,15 @@ def _run(arguments: argparse.Namespace, servers: Servers, out: TextIO, report: R
         content, place, report, groups_in_users=arguments.groups_in_users, existing=existing
     )
     made = list(map(Merger(content).merge_live, made))
-    if arguments.command == "adopt" and not arguments.invite:
-        folders_namespace = None if arguments.namespace else existing.usual_namespace()
-        check_adoption(made, content, report, folders_namespace=folders_namespace)
+    if not arguments.invite:
+        # `export` also serves as a backup, so it writes its files even if they cannot be applied.
+        may_refuse = arguments.command == "adopt" and not arguments.namespace
+        check_adoption(
+            made,
+            content,
+            report,
+            folders_namespace=existing.usual_namespace() if may_refuse else None,
+        )
     note_consequences(made, content, existing, report)
     is_operators = place.namespace in {place.operator_namespace, _USUAL_OPERATOR_NAMESPACE}
     if made and not arguments.namespace and is_operators:

@@ -1,17 +1,21 @@
 """Implements `disable`, which locks accounts out at once, without waiting for a GitOps sync."""
 
 import argparse
+import sys
 from contextlib import suppress
+from functools import cache, partial
 from typing import Final
 
 from controller.access.admins import WAY_BACK
 from controller.access.lockout import is_locked_out
+from controller.api import RECONCILE_AT_ANNOTATION
 from controller.api.commands import FOLDER, account_command
 from controller.api.names import PasswordState
 from controller.api.reasons import Reason
 from controller.commands.appliers.applied import CHANGE_CAUSE, applies_disabled
 from controller.commands.appliers.managers import application_of
-from controller.commands.exporting.adoption import AdoptedUser, adopted_user
+from controller.commands.exporting.adoption import AdoptedUser, adopted_user, read_live_objects
+from controller.commands.migrate.invitations import Inviter
 from controller.commands.people.accounts import UNREADABLE
 from controller.commands.people.files import (
     Files,
@@ -37,10 +41,13 @@ from controller.commands.terminal.text import printable
 from controller.commands.writing.liveobjects import was_refused_account
 from controller.commands.writing.manifest import Manifest
 from controller.commands.writing.output import Folder, OutputError
+from controller.commands.writing.report import Report
 from controller.harness import Resource
 from controller.kubernetes.resource import instance_of
 from controller.login.status import PasswordStatus
 from controller.ownership.entries import lldap_name_of
+from controller.ownership.ownerattribute import Invitation
+from lldap import User
 from lldap.names import user_key
 
 _LAST_ADMIN: Final = (
@@ -60,6 +67,7 @@ def main(arguments: argparse.Namespace, servers: Servers) -> int:
     if enabled := [each for each in found if _is_new(each) or not each.spec.get("disabled")]:
         command.ask(enabled)
     locked = batch.each(command.lock, found)
+    batch.each(command.invite, locked)
     batch.each(command.write, locked)
     if batch.each(command.wait, locked):
         say(_STILL_VALID)
@@ -76,6 +84,9 @@ class _Disable:
         self._without_file: dict[str, Manifest] = {}
         # Maps a username to the reason why its new manifest cannot go into the --output folder.
         self._misplaced: dict[str, str] = {}
+        # Maps a username to its account, if the new LldapUser needs an invitation to adopt it.
+        self._to_invite: dict[str, User] = {}
+        self._invited: set[str] = set()
 
     def find(self, username: str) -> Resource | None:
         """Return the account's LldapUser, or None if it has none and is already locked out.
@@ -150,6 +161,8 @@ class _Disable:
             raise RefusedError(f"{username} was not disabled: {error}") from None
         if adopted is None:
             return None
+        if adopted.needs_invitation:
+            self._to_invite[username] = adopted.account
         manifest = adopted.manifest
         manifest.body["spec"]["disabled"] = True
         if folder and (why := describe_other_namespace(folder, manifest)):
@@ -194,6 +207,12 @@ class _Disable:
         accounts = self._users.accounts
         who = ", ".join(f"{lldap_name_of(each)} (LldapUser {each.key})" for each in users)
         notes = [note for each in users for note in accounts.describe_privileges(each)]
+        notes += [
+            f"The new LldapUser {each.key} is invited to adopt the account. Whoever may edit that "
+            "object can enable the account again, and set its password."
+            for each in users
+            if lldap_name_of(each) in self._to_invite
+        ]
         notes += [_LAST_ADMIN] if accounts.has_last_admin(users) else []
         passwords = "their passwords" if users[1:] else "the password"
         confirm(self._servers, f"locks {who} out, and destroys {passwords}", notes)
@@ -209,6 +228,32 @@ class _Disable:
                 "Until it says `disabled: true`, an apply or a sync may enable the account."
             )
         return self._users.patch(user, {"spec": {"disabled": True}})
+
+    def invite(self, user: Resource) -> None:
+        """Invite an LldapUser that `lock` has created, if it cannot adopt its account otherwise.
+
+        The object is created first, so that a caller who may not create it leaves no invitation
+        that somebody else could use. If the invitation fails, the object reports NotAdopted, and
+        `wait` prints that condition's advice. An LldapUser that somebody else wrote is never
+        invited, because its author would get the account.
+        """
+        name = lldap_name_of(user)
+        if (account := self._to_invite.get(name)) is None:
+            return
+        servers = self._servers
+        report = Report(sys.stderr)
+        live_objects = cache(partial(read_live_objects, servers, report))
+        inviter = Inviter(servers.client, live_objects, report, dry_run=False)
+        invitation = Invitation(instance_of(user.raw), user.namespace, user.name)
+        try:
+            inviter.invite([(account, invitation)], is_named=True)
+        except UNREADABLE as error:
+            raise RefusedError(f"LldapUser {user.key} was not invited: lldap: {error}") from None
+        if inviter.reserved:
+            self._invited.add(name)
+            # Without this annotation, the operator sees the invitation only at its next poll.
+            annotations = {RECONCILE_AT_ANNOTATION: servers.clock.now().isoformat()}
+            self._users.patch(user, {"metadata": {"annotations": annotations}})
 
     def write(self, user: Resource) -> None:
         name = lldap_name_of(user)
@@ -239,8 +284,9 @@ class _Disable:
 
     def wait(self, user: Resource) -> Resource:
         name = printable(lldap_name_of(user))
+        is_out = partial(_is_out, is_invited=lldap_name_of(user) in self._invited)
         try:
-            user = next(filter(_is_out, self._users.watch(user)))
+            user = next(filter(is_out, self._users.watch(user)))
         except BaseException:
             complain(f"{name} MAY STILL LOG IN, until LldapUser {user.key} says Disabled.")
             raise
@@ -257,7 +303,7 @@ def _is_new(user: Resource) -> bool:
     return "uid" not in user.raw["metadata"]
 
 
-def _is_out(user: Resource) -> bool:
+def _is_out(user: Resource, *, is_invited: bool) -> bool:
     reason = reason_of(user)
     if not user.spec.get("disabled"):
         raise RefusedError(f"spec.disabled of {user.key} was set back. Commit `disabled: true`")
@@ -269,6 +315,8 @@ def _is_out(user: Resource) -> bool:
     is_revoked = PasswordStatus(user.recorded).state == PasswordState.REVOKED
     if is_revoked and reason in {Reason.DEPENDENCY_NOT_READY, Reason.INVALID_SPEC}:
         return True
-    if reason not in PASSING:
+    # The operator may have reconciled the new object before the invitation was written.
+    is_outdated = is_invited and reason in {Reason.NOT_ADOPTED, Reason.CONFLICT}
+    if reason not in PASSING and not is_outdated:
         raise RefusedError(describe_state(user))
     return False

@@ -64,8 +64,7 @@ def test_adopt_advises_invitations_if_adoption_is_never(bed):
     environ = ONE_ADMIN | settings_of(bed) | never
     said = run(bed, "adopt bob", environ=environ)[1]
     assert (
-        'not adopt group "family", user "bob". Before you apply them, run this command again'
-        in said
+        'to adopt group "family", user "bob". Before you apply them, run this command again' in said
     )
     assert "--invite" not in run(bed, "adopt bob --invite", environ=environ)[1]
     apply(bed)

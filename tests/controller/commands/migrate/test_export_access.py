@@ -36,7 +36,8 @@ def bed():
 
 
 def run(bed, *flags):
-    return export(bed, "--output=.", "-n", "team-a", *flags)
+    adoption = bed.operator.settings.adoption.value
+    return export(bed, "--output=.", "-n", "team-a", *flags, LLDAP_ADOPTION=adoption)
 
 
 def apply(bed):
