@@ -44,8 +44,8 @@ def describe_used_address(new: Resource, holder: str, username: str) -> str:
     """
     return (
         f"cannot create the user {new.spec['username']}: {holder} already uses "
-        f"{new.spec['email']}. Choose another address. If this is {username} with a new "
-        f"username, disable {username} first, which frees the address"
+        f"{new.spec['email']}. Choose another address, or give {username} another one. If the "
+        f"new account replaces {username}, disable {username} first, which frees the address"
     )
 
 

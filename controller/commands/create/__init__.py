@@ -6,6 +6,7 @@ generated password, which a program uses to bind to lldap.
 For `create user alice --email alice@example.org --output accounts`, manifests.py builds the
 LldapUser from the flags, and target.py reads the folder, the cluster and lldap. If taken.py finds
 the name or address there, the command refuses to continue. Otherwise it writes the file, and
-groups.py checks the user's groups. With `--from-csv`, rows.py makes the same checks for every row
-before any file is written. Read command.py first.
+groups.py checks the user's groups. application.py says what an application would still lack. With
+`--from-csv`, rows.py makes the same checks for every row before any file is written. Read
+command.py first.
 """

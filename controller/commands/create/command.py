@@ -4,6 +4,7 @@ import argparse
 import json
 import sys
 
+from controller.commands.create.application import describe_gaps
 from controller.commands.create.groups import prepare_groups
 from controller.commands.create.manifests import describe_dn, manifest_of
 from controller.commands.create.rows import manifests_of_rows
@@ -84,7 +85,11 @@ def _write(
         report.say(f"warning: {why}")
     if target.folder:
         target.folder.add(*manifests)
-    for note in prepare_groups(manifests, target, is_application=arguments.kind == "application"):
+    is_application = arguments.kind == "application"
+    notes = list(prepare_groups(manifests, target, is_application=is_application))
+    if is_application:
+        notes += describe_gaps(Resource(manifests[0].body), target.live.config)
+    for note in notes:
         report.note(note)
     if target.folder and target.folder.dry_run:
         report.say("dry run: nothing was written")

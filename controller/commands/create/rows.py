@@ -5,7 +5,7 @@ from collections.abc import Collection, Iterable, Iterator
 from typing import Any, Final, NamedTuple
 
 from controller.api import LLDAP_USER
-from controller.api.commands import purge_command
+from controller.api.commands import folder_command, purge_command
 from controller.api.shared import parse_expiry
 from controller.api.specs import find_violations
 from controller.commands.create.manifests import (
@@ -88,11 +88,13 @@ def manifests_of_rows(
 
 
 def _how_to_import_anew(usernames: list[str], instance: str) -> str:
-    purge = purge_command(LLDAP_USER, name_or_placeholder(usernames), instance)
+    name = name_or_placeholder(usernames)
+    adopt = folder_command("adopt", name, instance=instance)
+    purge = purge_command(LLDAP_USER, name, instance)
     return (
         "If a person has left, take the row off the list. To keep the account, apply its former "
-        f"file. To import the person anew, delete the account for good with {purge}, and repeat "
-        "the import"
+        f"file, or the one that {adopt} writes. To import the person anew, delete the account for "
+        f"good with {purge}, and repeat the import"
     )
 
 

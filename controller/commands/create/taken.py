@@ -7,7 +7,7 @@ from datetime import datetime
 from controller.access.specs import has_disabled_address
 from controller.api import LLDAP_GROUP, LLDAP_USER
 from controller.api.address import describe_undeliverable
-from controller.api.commands import FOLDER, account_command, folder_command
+from controller.api.commands import FOLDER, account_command
 from controller.commands.checks.addresses import (
     describe_reuse,
     describe_used_address,
@@ -18,6 +18,7 @@ from controller.commands.create.live import ClusterState
 from controller.commands.terminal.text import quoted
 from controller.commands.writing.existing import Existing
 from controller.commands.writing.placeholders import has_placeholder
+from controller.commands.writing.policies import former_applications
 from controller.commands.writing.report import entry_label
 from controller.harness import Resource
 from controller.kubernetes.resource import instance_of
@@ -137,7 +138,7 @@ class Taken:
             yield self._describe_disabled(name, applied.partition("/")[0], has_file=bool(same))
         paths = [self._files.get((new.kind, key)) for key in (new.key, f"/{new.name}")]
         for path in filter(None, [same and same.file.path, *paths]):
-            yield f"{path} has that name already. Edit that file"
+            yield f"{path} has that name already. Edit that file, or choose another name"
         for identity in ((new.kind, new.namespace, new.name), (new.kind, "", name)):
             if key := self._objects.get(identity):
                 yield f"{new.kind} {key} has that name already. Choose another"
@@ -146,7 +147,8 @@ class Taken:
                 stay = describe_stay(entry, state)
                 yield f"{stay}. {how_to_restore(state)}. Otherwise choose another name"
             else:
-                adopt = folder_command("adopt", name, instance=self._instance)
+                options = (*_place_of_application(entry, new.namespace), *FOLDER)
+                adopt = account_command("adopt", name, options=options, instance=self._instance)
                 yield (
                     f"lldap has the {entry_label(entry)} already. Choose another name. If you "
                     f"mean that very one, apply its former file, or write one with {adopt}"
@@ -171,6 +173,16 @@ class Taken:
             yield describe_reuse(new.spec["username"], each)
         if (why := describe_undeliverable(new.spec)) and not has_placeholder(new.spec["email"]):
             yield why
+
+
+def _place_of_application(entry: Entry, namespace: str) -> tuple[str, ...]:
+    """Return the options of `adopt` that put an application's retained account into `namespace`.
+
+    The application reads its Secret there. The result is empty for any other account or group.
+    """
+    if (former := former_applications([entry]).get(entry.uuid)) is None:
+        return ()
+    return ("-n", namespace) if former.namespace == namespace else ("-n", namespace, "--invite")
 
 
 def _person(user: Resource) -> tuple[str, str]:

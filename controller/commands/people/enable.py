@@ -173,7 +173,10 @@ def _describe_declared_groups(servers: Servers, users: Users, user: Resource) ->
     except ApiFailure:
         doubts = ["Its LldapMemberships cannot be read, and may ask for further groups."]
     listed = join_names(sorted(names.values(), key=lambda name: (not is_reserved(name), name)))
-    found = f"Its spec.groups and LldapMemberships apply again, and ask for: {listed}."
+    found = (
+        f"Its spec.groups and LldapMemberships apply again, and ask for: {listed}. It also joins "
+        "the groups that include these."
+    )
     return [found, *doubts] if names else doubts
 
 

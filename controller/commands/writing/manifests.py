@@ -310,10 +310,9 @@ class _ManifestBuilder:
             if not isinstance(entry, User):
                 return {policies.POLICY: policies.RETAIN_GROUP}
             if former := self._applications.get(entry.uuid):
+                advice = _how_to_get_secret(former.namespace, self._place.namespace)
                 self._report.note(
-                    f"{user_label(entry.id)} was the application {former.key}. To keep its "
-                    f"Secret, write namespace: {former.namespace} and passwordPolicy: Generate "
-                    "into the new file, or use the former file instead"
+                    f"{user_label(entry.id)} was the application {former.key}. {advice}"
                 )
                 return {policies.POLICY: policies.RETAIN_APPLICATION}
             has_guards = self._content.has_guards
@@ -428,6 +427,21 @@ class _ManifestBuilder:
             return wanted
         self._report.note(f"objects that the folder has in {written.namespace} stay there")
         return written.namespace
+
+
+def _how_to_get_secret(former: str, namespace: str) -> str:
+    """Return advice on the Secret of an application whose LldapUser was in the namespace `former`.
+
+    The new manifest does not get passwordPolicy: Generate by itself. Without the former Secret,
+    that policy replaces the password with which the application may still log in.
+    """
+    if former == namespace:
+        return "To keep its Secret, write passwordPolicy: Generate into the new file"
+    return (
+        f"For a Secret in {namespace}, write passwordPolicy: Generate into the new file, which "
+        f"ends the old password. To keep the Secret in {former} instead, use the former file, or "
+        f"remove the new file and repeat this command with -n {former}"
+    )
 
 
 def _how_to_keep_closed(group: str, members: list[str]) -> str:

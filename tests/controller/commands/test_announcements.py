@@ -40,12 +40,33 @@ def test_commands_warn_that_pending_deletion_destroys_password_and_memberships(
         check(line, when)
 
 
+def test_create_user_offers_to_free_an_address_without_a_lock_out(cli_bed):
+    assert "Choose another address, or give bob another one." in cli_bed.must(ROBERT, 1)
+    bob = cli_bed.file("bob")
+    bob.write_text(bob.read_text().replace("bob@by-hand.example", "robot@example.org"))
+    cli_bed.apply()
+    cli_bed.must(ROBERT)
+    cli_bed.apply()
+    assert cli_bed.logs_in("robert", cli_bed.must("password robert"))
+    assert cli_bed.logs_in("bob")
+
+
+def test_enable_says_that_the_account_also_joins_including_groups(cli_bed):
+    cli_bed.bed.group("vault", includeGroups=["family"])
+    wait(cli_bed.bed)
+    cli_bed.must("disable bob --yes")
+    said = cli_bed.must("enable bob")
+    assert "ask for: family. It also joins the groups that include these.\n" in said
+    wait(cli_bed.bed)
+    assert groups_of(cli_bed.bed, "bob") == {"family", "vault"}
+
+
 @pytest.mark.parametrize("state", ["disabled", "disabled in the file", "retained", "in the bin"])
 def test_create_user_warns_when_reusing_email_of_disabled_or_deleted_user(cli_bed, state):
     refusal = "cannot create the user {}: accounts/people/users/{}.yaml already uses Bob@"
     said = cli_bed.must(ROBERT, 1)
     assert refusal.format("robert", "bob") in said
-    assert "If this is bob with a new username, disable bob first, which frees the address" in said
+    assert "If the new account replaces bob, disable bob first, which frees the address" in said
     bob = cli_bed.file("bob")
     if state != "in the bin":
         bob.write_text(bob.read_text().replace("Delete", "Retain\n  disabled: true"))
@@ -100,7 +121,7 @@ def test_enable_names_returning_groups_of_spec_and_active_memberships_with_admin
     wait(bed)
     cli_bed.must("disable bob --yes")
     bed.annotate("LldapMembership", "bob-choir", "paused")
-    assert "apply again, and ask for: lldap_admin, family.\n" in cli_bed.must("enable bob")
+    assert "apply again, and ask for: lldap_admin, family. It" in cli_bed.must("enable bob")
     wait(bed)
     assert groups_of(bed, "bob") == {"lldap_admin", "family"}
 

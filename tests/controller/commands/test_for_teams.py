@@ -104,7 +104,8 @@ def test_enable_says_so_if_it_may_not_read_the_memberships_that_give_further_gro
     help_desk = client_denied(bed, lambda path: "lldapmemberships" in path)
     ran = run(bed, f"enable pia -n {bed.home}", rest=help_desk, meanwhile=bed.settle)
     assert ran.code == 0, ran.said
-    assert "ask for: family.\nIts LldapMemberships cannot be read, and may ask for" in ran.said
+    assert "ask for: family. It also joins" in ran.said
+    assert "\nIts LldapMemberships cannot be read, and may ask for" in ran.said
 
 
 class TenantServers(BedServers):

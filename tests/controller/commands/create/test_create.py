@@ -196,10 +196,13 @@ def test_adopt_advises_original_namespace_and_password_policy_for_retained_servi
     admin.bed.delete("LldapUser", "svc-gate", "auth")
     wait(admin.bed)
     said = command(admin.bed, "adopt", "svc-gate", "--output", str(admin.folder))[1]
-    assert "write namespace: auth and passwordPolicy: Generate" in said
+    assert "remove the new file and repeat this command with -n auth" in said
+    admin.file("svc-gate").unlink()
+    said = command(admin.bed, "adopt", "svc-gate", "-n", "auth", "--output", str(admin.folder))[1]
+    assert "To keep its Secret, write passwordPolicy: Generate into the new file" in said
     (file,) = admin.folder.rglob("svc-gate.yaml")
     text = file.read_text()
     assert "all logins to the application depend on it" in text
-    file.write_text(text.replace("people", "auth").replace("GenerateOnce", "Generate"))
+    file.write_text(text.replace("GenerateOnce", "Generate"))
     admin.apply()
     assert (admin.run("password svc-gate").out, readers(admin)) == (password, {"svc-gate"})

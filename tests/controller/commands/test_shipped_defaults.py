@@ -1,0 +1,268 @@
+"""Follows the commands and their advice to the end, in an installation without any setting.
+
+Such an operator adopts nothing without an invitation. The people are in the namespace `people`, and
+the built-in groups are in the operator's namespace.
+"""
+
+import re
+import shlex
+from base64 import b64decode
+from pathlib import Path
+
+import pytest
+
+from informers import RestClient
+from sandbox.apiserver.transport import InProcessTransport
+from sandbox.lldap import faults
+from tests.support.bed import CALL_SECONDS, SHIPPED, Bed
+from tests.support.clibed import CliBed
+from tests.support.commandline import operator_settings, run_on
+from tests.support.directory import Directory
+from tests.support.kubebed import status_answer
+from tests.support.oneadmin import GROUP, USER, wait
+
+TRUSTED = "lldap-system"
+READERS = "lldap_strict_readonly"
+DISABLE = "disable wanda --yes --output accounts"
+VERIFIED = ("True", "Verified")
+
+
+class ShippedBed(CliBed):
+    """A CliBed with the shipped settings, whose folder has bob and his group `family`."""
+
+    def __init__(self):
+        self.bed = Bed(**SHIPPED)
+        self.web_ui = Directory(self.bed)
+        self.folder = Path("accounts").absolute()
+        self.bed.home = "people"
+        self.bed.admin.post("/api/v1/namespaces", {"metadata": {"name": "people"}})
+        self.bed.settle()
+        self.must("create group family --output accounts")
+        self.must("create user bob --email bob@example.org --group family --output accounts")
+        self.apply()
+
+    def run(self, line, **options):
+        return run_on(self.bed, *shlex.split(line), environ=operator_settings(self.bed), **options)
+
+    def follow(self, said, command):
+        """Run the only advised command of that name in `said`, and return its output."""
+        (advised,) = re.findall(f"`kubectl lldap ({command} [^`]+)`", said)
+        return self.must(advised)
+
+    def objects_of(self, name):
+        namespaces = "people", TRUSTED, "team-a", "team-b"
+        return [each for each in namespaces if self.bed.exists(USER, name, each)]
+
+    def opened_groups(self):
+        """Return the LldapGroups of built-in groups that allow a further namespace."""
+        groups = self.bed.admin.get(self.bed.path(GROUP, TRUSTED))["items"]
+        return [each for each in groups if each["spec"].get("allowedNamespaces")]
+
+    def secret(self, name, namespace):
+        data = self.bed.get("Secret", f"{name}-password", namespace)["data"]
+        return {key: b64decode(value).decode() for key, value in data.items()}
+
+
+@pytest.fixture
+def admin(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    return ShippedBed()
+
+
+# --- disable ------------------------------------------------------------------------------------
+
+
+def hand_made(admin):
+    admin.web_ui.make_user("wanda", "family")
+
+
+def invited_elsewhere(admin):
+    admin.web_ui.make_user("wanda", "family", owner_attr="invite default team-b/wanda")
+
+
+def left_by_deleted_object(admin):
+    admin.web_ui.make_user("wanda", owner_attr="created cluster-1 default team-a/wanda gone")
+
+
+def retained_by_former_cluster(admin):
+    admin.bed.user("wanda", deletionPolicy="Retain")
+    wait(admin.bed)
+    admin.delete("wanda")
+    admin.bed.lldap.set_password("wanda", "wanda's own password")
+    former = "created former default people/wanda gone"
+    admin.web_ui.set_attribute("wanda", "kubernetes-former-owner", former)
+
+
+@pytest.mark.parametrize(
+    "make", [hand_made, invited_elsewhere, left_by_deleted_object, retained_by_former_cluster]
+)
+@pytest.mark.parametrize("is_seen_first", [False, True], ids=["", "refused before the invitation"])
+def test_disable_invites_its_new_object_and_needs_no_poll(admin, make, is_seen_first):
+    bed = admin.bed
+    make(admin)
+    bed.start(poll_seconds=0)
+    bed.settle()
+    transport = InProcessTransport(bed.api, user="admin")
+    if is_seen_first:
+        transport.before = lambda call: bed.settle() if call.method == "PATCH" else None
+    ran = admin.run(DISABLE, rest=RestClient(transport, call_seconds=CALL_SECONDS))
+    assert ran.code == 0, ran.said
+    assert "The new LldapUser people/wanda is invited" in ran.said
+    admin.apply()
+    assert (admin.is_out("wanda"), admin.objects_of("wanda")) == (True, ["people"])
+    assert admin.logs_in("wanda", admin.must("enable wanda --output accounts"))
+
+
+@pytest.mark.parametrize("group", ["lldap_admin", "chess"])
+def test_disable_does_not_give_a_privileged_account_to_the_folders_namespace(admin, group):
+    admin.bed.group("chess", "team-b")
+    wait(admin.bed)
+    admin.web_ui.make_user("wanda", group)
+    assert "-n lldap-system" in admin.must(f"{DISABLE} -n people", 1)
+    assert (admin.web_ui.owner_attr("wanda"), admin.objects_of("wanda")) == (None, [])
+    admin.must(DISABLE)
+    admin.apply()
+    assert (admin.logs_in("wanda"), admin.objects_of("wanda")) == (False, [TRUSTED])
+    assert ("wanda" in admin.web_ui.members(group), admin.opened_groups()) == (False, [])
+
+
+def test_disable_does_not_invite_an_object_that_a_team_wrote(admin):
+    hand_made(admin)
+    admin.bed.user("wanda", "team-b")
+    wait(admin.bed)
+    admin.must(DISABLE)
+    assert admin.is_out("wanda")
+    assert f" {TRUSTED}/wanda " in admin.web_ui.owner_attr("wanda")
+
+
+def test_disable_writes_no_invitation_without_a_confirmation(admin):
+    hand_made(admin)
+    assert "nothing was changed" in admin.must("disable wanda --output accounts", 1)
+    assert admin.web_ui.owner_attr("wanda") is None
+
+
+def test_disable_leaves_no_invitation_if_its_user_may_not_create_the_object(admin):
+    hand_made(admin)
+    transport = InProcessTransport(admin.bed.api, user="admin")
+    denied = status_answer(403, "Forbidden")
+    transport.before = lambda call: denied if call.method == "POST" else None
+    ran = admin.run(DISABLE, rest=RestClient(transport, call_seconds=CALL_SECONDS))
+    assert (ran.code, "wanda was not disabled" in ran.said) == (1, True)
+    assert admin.web_ui.owner_attr("wanda") is None
+
+
+def test_disable_names_a_working_invitation_if_it_cannot_write_one(admin):
+    def refuse_invitation(call, forward):
+        return faults.refuse(call, forward) if b"invite default" in call.data else forward(call)
+
+    hand_made(admin)
+    admin.bed.lldap.hooks.append(refuse_invitation)
+    said = admin.must(DISABLE, 1)
+    assert ("was not invited" in said, "MAY STILL LOG IN" in said) == (True, True), said
+    assert (admin.logs_in("wanda"), admin.file("wanda").exists()) == (True, True)
+    admin.bed.lldap.hooks.clear()
+    admin.follow(said, "export")
+    wait(admin.bed)
+    assert admin.is_out("wanda")
+
+
+# --- adopt and export ---------------------------------------------------------------------------
+
+
+def test_doctors_adopt_command_manages_privileged_account_and_opens_no_group(admin):
+    admin.web_ui.make_user("svc-backup", READERS)
+    admin.follow(admin.run("doctor --timeout 1").said, "adopt")
+    admin.apply()
+    assert admin.bed.ready(USER, "svc-backup", TRUSTED) == VERIFIED
+    assert (admin.logs_in("svc-backup"), admin.opened_groups()) == (True, [])
+    assert "no object for" not in admin.run("doctor --timeout 1").said
+
+
+@pytest.mark.parametrize("command", ["adopt ulla", "export --user ulla"])
+def test_adopt_and_export_advise_only_an_invitation_for_a_member_of_a_hand_made_group(
+    admin, command
+):
+    admin.web_ui.make_user("ulla", "family")
+    admin.web_ui.make_group("chess", "ulla")
+    said = admin.must(f"{command} --output accounts")
+    assert ("run this command again with --invite" in said, TRUSTED in said) == (True, False), said
+    assert "--invite" not in admin.must(f"{command} --output accounts --invite")
+    admin.apply()
+    assert admin.bed.ready(USER, "ulla") == admin.bed.ready(GROUP, "chess") == VERIFIED
+    assert admin.logs_in("ulla")
+    assert "--invite" not in admin.must(f"{command} --output accounts")
+
+
+def test_adopt_sends_only_members_of_built_in_groups_to_the_trusted_namespace(admin):
+    admin.web_ui.make_user("alice", "lldap_admin")
+    admin.web_ui.make_user("ulla")
+    admin.web_ui.make_group("chess", "ulla")
+    said = admin.must("adopt --output accounts", 2)
+    assert 'may not adopt user "alice". ' in said
+    (flags,) = re.findall("for only them, with (.*) and a folder", said)
+    admin.must(f"adopt alice --output accounts {flags}")
+    assert "again with --invite" in admin.must("adopt --output accounts")
+    admin.must("adopt --output accounts --invite")
+    admin.apply()
+    assert admin.bed.ready(USER, "alice", TRUSTED) == admin.bed.ready(USER, "ulla") == VERIFIED
+    assert (admin.bed.ready(GROUP, "chess"), admin.opened_groups()) == (VERIFIED, [])
+
+
+# --- create application -------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize("namespace", ["team-a", "team-b"], ids=["same", "another"])
+def test_advice_for_retained_application_ends_with_a_secret_in_the_named_namespace(
+    admin, namespace
+):
+    admin.must("create application jellyfin -n team-a --output accounts")
+    admin.apply()
+    old = admin.secret("svc-jellyfin", "team-a")["password"]
+    Path("accounts/team-a/users/svc-jellyfin.yaml").unlink()
+    admin.bed.delete(USER, "svc-jellyfin", "team-a")
+    wait(admin.bed)
+    refusal = admin.must(f"create application jellyfin -n {namespace} --output accounts", 1)
+    assert "write passwordPolicy: Generate into the new file" in admin.follow(refusal, "adopt")
+    file = Path(f"accounts/{namespace}/users/svc-jellyfin.yaml")
+    file.write_text(file.read_text().replace("GenerateOnce", "Generate"))
+    admin.apply()
+    wait(admin.bed, 100)
+    assert admin.bed.ready(USER, "svc-jellyfin", namespace) == VERIFIED
+    assert admin.logs_in("svc-jellyfin", admin.secret("svc-jellyfin", namespace)["password"])
+    assert admin.logs_in("svc-jellyfin", old) == (namespace == "team-a")
+    assert admin.web_ui.members(READERS) == {"svc-jellyfin"}
+
+
+def test_create_application_says_how_an_account_without_built_in_group_can_search(admin):
+    line = "create application cloud -n people --group family --output accounts"
+    (added,) = re.findall(
+        "find only its own .* repeat this command with (.*) added", admin.must(line)
+    )
+    admin.file("svc-cloud").unlink()
+    assert "find only its own" not in admin.must(f"{line} {added}")
+    admin.apply()
+    assert "svc-cloud" in admin.web_ui.members(READERS) & admin.web_ui.members("family")
+
+
+def test_create_application_offers_another_name_for_a_second_namespace(admin):
+    admin.must("create application wiki -n team-a --output accounts")
+    said = admin.must("create application wiki -n team-b --output accounts", 1)
+    assert "or choose another name" in said
+    admin.must("create application wiki-b -n team-b --output accounts")
+    admin.apply()
+    for name, namespace in (("svc-wiki", "team-a"), ("svc-wiki-b", "team-b")):
+        assert admin.logs_in(name, admin.secret(name, namespace)["password"])
+
+
+def test_create_application_names_the_settings_that_add_address_and_bind_dn(admin):
+    said = admin.must("create application wiki -n team-a --output accounts")
+    assert "no bind DN until the operator has LLDAP_LDAP_URL and LLDAP_BASE_DN." in said
+    admin.apply()
+    admin.bed.start(settings={"ldap_url": "ldap://lldap:3890"})
+    said = admin.must("create application chat -n team-a")
+    assert "will have no bind DN until the operator has LLDAP_BASE_DN." in said
+    admin.bed.start(settings={"ldap_url": "ldap://lldap:3890", "base_dn": "dc=example,dc=org"})
+    wait(admin.bed)
+    values = set(admin.secret("svc-wiki", "team-a").values())
+    assert {"ldap://lldap:3890", "uid=svc-wiki,ou=people,dc=example,dc=org"} <= values
+    assert "the Secret will have no" not in admin.must("create application chat -n team-a")
