@@ -1,5 +1,7 @@
 """Tests many groups that include the same people: their cost, and that nobody keeps access."""
 
+import re
+
 import pytest
 
 from controller.access import decision, gather
@@ -132,3 +134,26 @@ def test_removal_by_one_group_also_covers_group_that_includes_it_under_its_forme
     bed.merge("LldapGroup", "wiki", {"spec": {"includeGroups": []}})
     bed.settle()
     assert groups_of(bed, "ann") == {"writers", "staff", "mail"}
+
+
+def preview_of(bed, group, **spec):
+    bed.annotate("LldapGroup", group, "dry-run")
+    bed.merge("LldapGroup", group, {"spec": spec})
+    bed.settle()
+    return bed.message("LldapGroup", group)
+
+
+def test_preview_of_exact_members_names_removal_from_group_and_from_including_group(bed):
+    with_wiki_and_mail(bed, has_object=False)
+    message = preview_of(bed, "writers", exactMembers=True)
+    assert set(re.findall(r"take ann out of (\w+)", message)) == {"writers", "wiki"}, message
+
+
+def test_preview_names_removal_from_group_that_includes_the_group_under_its_former_name(bed):
+    with_wiki_and_mail(bed, has_object=False)
+    bed.group("portal", includeGroups=["wiki"])
+    bed.settle()
+    bed.merge("LldapGroup", "wiki", {"spec": {"displayName": "handbook"}})
+    bed.settle()
+    message = preview_of(bed, "wiki", includeGroups=[])
+    assert set(re.findall(r"take ann out of (\w+)", message)) == {"handbook", "portal"}, message
