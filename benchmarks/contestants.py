@@ -175,6 +175,7 @@ def operator(
         "--health-address=0",
         "--pod-namespace=lldap-operator",
         f"--watch-namespaces={namespace},lldap-operator",
+        "--lldap-adoption=IfUnprivileged",  # Some scenarios create their accounts beforehand.
         "--lldap-allow-unmanaged-references=true",
         "--lldap-max-deletions-per-minute=0",
         "--lldap-recycle-bin-seconds=0",

@@ -13,8 +13,6 @@ NEW = "new"
 REBUILT = "a rebuilt cluster"
 PASSWORDS_SET = "passwords set"
 
-_OPERATOR = partial(contestants.operator, options=["--lldap-recreate-deleted-accounts=false"])
-
 
 def run(bed: BenchmarkBed, size: int) -> Iterator[Run]:
     """Apply the same manifests to a first and a rebuilt cluster, and measure both.
@@ -33,7 +31,7 @@ def run(bed: BenchmarkBed, size: int) -> Iterator[Run]:
     def apply(cluster: BenchmarkBed) -> dict[str, float]:
         cluster.create(namespace, objects.groups(groups) + users)
         before = _passwords(cluster)
-        start = partial(_OPERATOR, cluster, namespace, "")
+        start = partial(contestants.operator, cluster, namespace, "")
         values = throughput.measure(cluster, namespace, counts, start, size=size)
         return values | {PASSWORDS_SET: len(_passwords(cluster) - before)}
 

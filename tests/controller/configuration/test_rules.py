@@ -1,5 +1,7 @@
 """Tests for `Settings`, the part of the configuration that the reconcilers use."""
 
+from dataclasses import MISSING, fields
+
 import pytest
 
 from controller.configuration.config import ConfigError, load
@@ -36,6 +38,15 @@ def test_adoption_setting_decides_which_namespaces_may_adopt_and_write_privilege
         assert of.may_adopt(namespace, privileged=False) is (adopts in allowed)
         assert of.may_adopt(namespace, privileged=True) is (adopts_privileged in allowed)
         assert of.may_write_privileged(namespace) is (writes_privileged in allowed)
+
+
+@pytest.mark.parametrize(
+    "field",
+    [each for each in fields(Settings) if each.default is not MISSING],
+    ids=lambda e: e.name,
+)
+def test_field_of_settings_has_the_same_default_as_config(field):
+    assert getattr(rules(), field.name) == field.default
 
 
 def test_settings_take_instance_user_clusters_and_namespaces_from_config():

@@ -29,7 +29,10 @@ PROMISED_SECONDS = 5.0
 @pytest.fixture(scope="module", params=SERVERS or ["none"])
 def site(request, installed_plane, tmp_path_factory):
     with ExitStack() as stack:
-        site = Installation(stack, installed_plane, request.param, tmp_path_factory.mktemp("site"))
+        folder = tmp_path_factory.mktemp("site")
+        # Some tests give an LldapUser to an account that they have made by hand.
+        adoption = {"LLDAP_ADOPTION": "IfUnprivileged"}
+        site = Installation(stack, installed_plane, request.param, folder, **adoption)
         site.wait(GROUP, ADMINS, "BuiltIn", OWN_NAMESPACE)
         site.edit(GROUP, ADMINS, "BuiltIn", OWN_NAMESPACE, allowedNamespaces=[site.home])
         group(site, "staff")

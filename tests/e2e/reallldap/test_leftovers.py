@@ -15,7 +15,7 @@ from tests.support.envtest import wait_until
 
 pytestmark = [needs_servers, pytest.mark.envtest, pytest.mark.slow]
 
-SETTINGS = {"LLDAP_ADOPTION": "Never", "LLDAP_ALLOW_UNMANAGED_REFERENCES": "true"}
+SETTINGS = {"LLDAP_ALLOW_UNMANAGED_REFERENCES": "true"}
 
 
 @pytest.fixture(scope="module")
