@@ -13,7 +13,8 @@ For example, an admin runs `adopt alice`. adoption.py turns the flags into a `Se
 reads lldap, and selects alice and her group `family`. exportfilter.py finds that `family` already
 has an LldapGroup, so only alice gets a manifest. namespaces.py checks that the operator will let
 the new LldapUser adopt her account. If alice were in the recycle bin, restoring.py would recover
-the name and some fields of her former LldapUser.
+the name and some fields of her former LldapUser. With `--invite`, invitations.py then reserves her
+account for the new object.
 
 Read `read_content` in export.py first.
 """

@@ -12,11 +12,15 @@ from controller.api import LLDAP_GROUP, LLDAP_USER, DeletionPolicy
 from controller.commands.cluster.connections import whole_directory
 from controller.commands.exporting.adoption import find_place, read_live_objects, read_lldap
 from controller.commands.exporting.consequences import note_consequences
+from controller.commands.exporting.invitations import (
+    Inviter,
+    invitations_for,
+    note_other_invitations,
+)
 from controller.commands.exporting.namespaces import check_adoption
 from controller.commands.migrate import bootstrap
 from controller.commands.migrate.addpolicies import add_policies
 from controller.commands.migrate.bootstrapfolder import PARTS, BootstrapFolder, FolderError
-from controller.commands.migrate.invitations import Inviter, invitations_for, note_other_invitations
 from controller.commands.migrate.protected import note_protected_accounts
 from controller.commands.reading.files import is_absent
 from controller.commands.servers import Servers

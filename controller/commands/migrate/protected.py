@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from controller.access.admins import what_allowing_gives
 from controller.access.specs import allows
 from controller.api import LLDAP_GROUP
-from controller.commands.migrate.invitations import Inviter
+from controller.commands.exporting.invitations import Inviter
 from controller.commands.terminal.text import join_names
 from controller.commands.writing.manifest import Manifest
 from controller.commands.writing.report import Report, entry_label

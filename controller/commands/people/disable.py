@@ -15,7 +15,7 @@ from controller.api.reasons import Reason
 from controller.commands.appliers.applied import CHANGE_CAUSE, applies_disabled
 from controller.commands.appliers.managers import application_of
 from controller.commands.exporting.adoption import AdoptedUser, adopted_user, read_live_objects
-from controller.commands.migrate.invitations import Inviter
+from controller.commands.exporting.invitations import Inviter
 from controller.commands.people.accounts import UNREADABLE
 from controller.commands.people.files import (
     Files,

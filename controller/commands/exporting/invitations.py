@@ -1,4 +1,4 @@
-"""Implements `--invite` of `export` and `adopt`, which reserves accounts and groups for objects.
+"""Writes invitations for `disable`, and for `--invite` of `export` and `adopt`.
 
 An invitation is a value of the owner attribute (`kubernetes-owner`) of an account or group. It
 names the operator instance, the namespace and the name of the one object that may adopt it.
@@ -114,7 +114,7 @@ class Inviter:
         """Write each invitation to its account or group in lldap, and print a summary.
 
         `is_named` is true if the user named the account or group and its object explicitly, with
-        --for. An owner that is known to be deleted is then replaced too.
+        --for or `disable`. An owner that is known to be deleted is then replaced too.
 
         Errors of the lldap client propagate. Invitations that were already written stay in place.
         """
