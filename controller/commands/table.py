@@ -153,7 +153,7 @@ COMMANDS = {
         "end the operator's ownership, and delete nothing",
         "Removes the operator's finalizers and status from its objects, and its owner attributes "
         "from lldap. Entries leave the recycle bin, and stay disabled or renamed. Nothing is "
-        "deleted. Stop the operator first, or it adopts the accounts again.",
+        "deleted. Stop the operator first.",
         "0 all was released, 1 something was not, 2 the command could not start",
         ("--all --dry-run", "-n people"),
         entries.add_release,

@@ -88,8 +88,7 @@ class RunningOperator:
         return Mismatch(
             "settings",
             f"ConfigMap {operator.namespace}/{self.own_settings.name} does not exist, so each Pod "
-            f"of {operator} that starts logs in to lldap as admin, lets teams adopt existing "
-            "accounts, and has no safeguards against deletions",
+            f"of {operator} that starts logs in to lldap as admin, and has none of your settings",
             f"apply your {operator.settings_file}, which docs/run/install.md shows, and "
             f"{_restart(operator)}",
         )

@@ -266,3 +266,18 @@ def test_create_application_names_the_settings_that_add_address_and_bind_dn(admi
     values = set(admin.secret("svc-wiki", "team-a").values())
     assert {"ldap://lldap:3890", "uid=svc-wiki,ou=people,dc=example,dc=org"} <= values
     assert "the Secret will have no" not in admin.must("create application chat -n team-a")
+
+
+# --- the recycle bin ----------------------------------------------------------------------------
+
+
+def test_deletions_lists_a_mass_deletion_and_purge_ends_it(admin):
+    names = ["ann", "ben", "cem"]
+    for name in names:
+        admin.bed.user(name)
+    wait(admin.bed)
+    admin.delete(*names)
+    assert re.findall(r"user/(\w+) .* can still log in", admin.must("deletions")) == names
+    admin.must(f"purge --user {' '.join(names)}")
+    assert "the recycle bin is empty" in admin.must("deletions")
+    assert not any(map(admin.web_ui.has_user, names))
