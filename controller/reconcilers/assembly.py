@@ -34,7 +34,7 @@ class Reconcilers:
         self.group, self.built_in_group = build_group_reconcilers(deps, entry, access)
         self.membership, membership_deletion = build_membership_reconciler(deps, access)
         self.attribute_schema, schema_deletion = build_attribute_schema_reconciler(
-            deps, entry.deletion.bin
+            deps, entry.deletion.bin, entry.deletion.recent
         )
         self.sweeper = self._build_sweeper(deps, entry, access, schema_deletion)
         self.ended_grants = EndedGrants(

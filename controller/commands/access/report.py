@@ -12,7 +12,7 @@ from controller.access.generated import is_generated
 from controller.access.grants import Source
 from controller.access.lockout import seems_locked_out
 from controller.access.plan import AccessPlan, plan_access
-from controller.access.privileges import gives_privileges, owner_state_of
+from controller.access.privileges import gives_privileges, may_write, owner_state_of
 from controller.access.specs import allows, exempts, group_name_of, is_exact
 from controller.access.verdict import Cause, Decision, Evaluation, GrantState, Verdict
 from controller.api import DeletionPolicy
@@ -269,7 +269,8 @@ def _deletion_end(view: CacheView, entry: Entry) -> datetime.datetime | None:
     owner = view.owner(entry) if delay and not view.settings.recycle_bin_seconds else None
     if owner is None or not owner.deleting or is_suspended(owner):
         return None
-    if view.ownership.deletion_policy(owner, entry) is DeletionPolicy.RETAIN:
+    is_retained = view.ownership.deletion_policy(owner, entry) is DeletionPolicy.RETAIN
+    if is_retained or not may_write(view, owner.namespace, entry):
         return None
     deleted_at = datetime.datetime.fromisoformat(owner.metadata["deletionTimestamp"])
     return deleted_at + datetime.timedelta(seconds=delay)

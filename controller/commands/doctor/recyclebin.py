@@ -195,9 +195,11 @@ def check_deletion_policies(site: Inventory, findings: DoctorFindings) -> None:
 
 
 def _describe_harm(settings: Settings, names: str) -> str:
-    """Return a phrase that says what a mass deletion does to these entries if no guard holds it."""
-    if not settings.seconds_in_bin:
-        return f"delete for good {names}"
+    """Return a phrase that says what a prune does to these entries if no guard holds it."""
     delay = settings.delay_seconds(in_bin=True)
     unless = f", unless it is undone within {duration(delay)}" if delay else ""
+    if settings.recycles_mass_deletions:
+        unless += ". Only a mass deletion can be undone, and a smaller one is final"
+    elif not settings.recycle_bin_seconds:
+        return f"delete for good {names}"
     return f"destroy the passwords or memberships of {names}{unless}"

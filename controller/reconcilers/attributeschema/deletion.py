@@ -6,6 +6,7 @@ from dataclasses import dataclass, replace
 from controller.api import AttributeSchemaSpec, DeletionPolicy, Target
 from controller.api.reasons import Reason
 from controller.harness import ReasonedError, Resource, StaleObject, fail
+from controller.harness.finalizers import TooEarly
 from controller.kubernetes.cache import Cache
 from controller.kubernetes.resource import can_inherit
 from controller.ownership.entries import Entry, describe_entry
@@ -33,12 +34,15 @@ from controller.reconcilers.common.locks import attribute_lock, lock_of
 from controller.reconcilers.common.reading import read_spec
 from controller.reconcilers.common.telemetry import Telemetry, list_names
 from controller.reconcilers.entry.attributes import declares, how_to_keep, lldap_target, shape_of
+from controller.reconcilers.recyclebin.recentdeletions import RecentDeletions
 from controller.reconcilers.recyclebin.recyclebin import RecycleBin
 from controller.telemetry.events import EventReason
 from controller.watching.queues import PRIORITY_CHANGED, Queues
 from lldap import User
 
 SHOWN_HOLDERS = 3
+# The time that accounts and groups get to be deleted before their attribute is checked again.
+_AFTER_HOLDERS_SECONDS = 1.0
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -48,6 +52,7 @@ class AttributeSchemaDeletion:
     cache: Cache
     directory: LiveDirectory
     bin: RecycleBin
+    recent: RecentDeletions
     queues: Queues
     pending: PendingStatuses
     rate_limiter: DeletionRateLimiter
@@ -241,6 +246,10 @@ class AttributeSchemaDeletion:
     def _raise_if_in_use(self, resource: Resource, spec: AttributeSchemaSpec) -> None:
         holders = self._holders(spec)
         if holders:
+            # Objects that were deleted with the schema only wait for their namespace to be quiet.
+            named = self.cache.naming_attribute(spec.target, spec.attribute_name)
+            if seconds := max((self.recent.judge(each)[0] for each in named), default=0.0):
+                raise TooEarly(seconds + _AFTER_HOLDERS_SECONDS)
             raise fail(
                 Reason.ATTRIBUTE_IN_USE,
                 f"the {label(spec)} is to be deleted, but is in use. {how_to_keep(resource)}. "

@@ -147,7 +147,7 @@ def _protect(facts: DeletionFacts, leave: str) -> Deletion:
         message = (
             f"{name} {why}, so its login stays as it is. To delete the account, "
             f"{webui.remove_from_group(str(facts.entry.id))}. To keep the account, set "
-            "deletionPolicy: Retain"
+            "deletionPolicy: Retain. Applying this object again does not stop the deletion"
         )
     return Deletion(
         facts.entry,

@@ -249,6 +249,10 @@ class EntryDeletion:
                 # The informer cache is behind the API server, so it may also be missing an object
                 # that should take the entry over.
                 raise StaleObject
+        self.recent.confirm(resource)
+        seconds, is_mass_deletion = self.recent.judge(resource)
+        if seconds or is_mass_deletion:
+            raise TooEarly(seconds)
         self.rate_limiter.pass_or_wait(resource, label, loss)
         unseen = self.live_successors.find(resource, entry, overdue_seconds=-left)
         _raise_if_unseen(resource, entry, unseen)

@@ -95,7 +95,14 @@ def build_entry_dependencies(
         directory=directory,
         owners=owners,
         bin=recycle_bin,
-        recent=RecentDeletions(settings, deps.cache, ownership, deps.queues, deps.clock),
+        recent=RecentDeletions(
+            settings,
+            cache=deps.cache,
+            kube=deps.kube,
+            ownership=ownership,
+            queues=deps.queues,
+            clock=deps.clock,
+        ),
         ownership=ownership,
         transfers=transfers,
         live_successors=LiveSuccessors(

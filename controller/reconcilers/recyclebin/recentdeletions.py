@@ -12,14 +12,17 @@ deletions that are already final leave no trace.
 import math
 import threading
 from dataclasses import dataclass, field
+from itertools import islice
 from typing import Final
 
 from controller.api import LLDAP_GROUP, LLDAP_USER, DeletionPolicy
 from controller.api.shared import parse_expiry
 from controller.configuration.settings import Settings
 from controller.harness import Object, Resource, Service
+from controller.harness.client import PAGE_SIZE
 from controller.kubernetes.cache import Cache
-from controller.kubernetes.resource import deleted_at, service
+from controller.kubernetes.client import Kube, is_forbidden
+from controller.kubernetes.resource import deleted_at, in_dry_run, service
 from controller.ownership.entries import Entry, kind_of, lldap_name_of, name_of, virtual_groups
 from controller.ownership.formerowner import noted_owner, retained_at
 from controller.ownership.ownership import Ownership
@@ -31,7 +34,8 @@ from controller.reconcilers.recyclebin.shrinking import (
     Lifetime,
     find_mass_deletions,
 )
-from controller.watching.queues import PRIORITY_CHANGED, Queues
+from controller.watching.queues import PRIORITY_CHANGED, PRIORITY_WAITED, Queues
+from informers import StatusError
 from lldap import Mirror
 from lldap.names import email_key
 
@@ -40,6 +44,7 @@ LONGEST_WAIT_SECONDS: Final = 30.0
 # A count reads all cached objects, so the deletions that are due together share one. This must be
 # shorter than QUIET_SECONDS, so that the shared count already includes each of these deletions.
 _COUNT_SECONDS: Final = 1.0
+_RECHECK_SECONDS: Final = 15.0
 # A finished deletion can count together with one that begins a minute later, and then waits.
 _MEMORY_SECONDS: Final = 2 * WINDOW_SECONDS
 
@@ -52,6 +57,8 @@ class _Deletion:
     is_terminating: bool = True
     is_retained: bool = False
     is_mass: bool = False
+    is_confirmed: bool = False
+    """Whether the API server has listed the deletions that came together with this one."""
     was_told_otherwise: bool = False
     """Whether a reconcile was told that this deletion is not part of a mass deletion."""
 
@@ -67,20 +74,29 @@ class _Namespace:
 class RecentDeletions:
     """Handles the informer events of LldapUsers and LldapGroups, and says which deletions are many.
 
-    It records nothing if LLDAP_RECYCLE_BIN_SECONDS is set. It sends no requests, and is
-    thread-safe.
+    It records nothing if LLDAP_RECYCLE_BIN_SECONDS is set. It is thread-safe.
     """
 
     def __init__(
-        self, settings: Settings, cache: Cache, ownership: Ownership, queues: Queues, clock: Clock
+        self,
+        settings: Settings,
+        *,
+        cache: Cache,
+        kube: Kube,
+        ownership: Ownership,
+        queues: Queues,
+        clock: Clock,
     ) -> None:
         self._settings = settings
         self._cache = cache
+        self._kube = kube
         self._ownership = ownership
         self._queues = queues
         self._clock = clock
         self._built_in_keys = virtual_groups(settings)
-        # The lock guards the fields below, and the objects in them.
+        # This lock is held during `confirm`, so that deletions which are due together share a list.
+        self._listing = threading.Lock()
+        # This lock guards the fields below, and the objects in them.
         self._lock = threading.Lock()
         self._namespaces: dict[str, _Namespace] = {}
         self._forgotten_at = clock.monotonic()
@@ -199,26 +215,61 @@ class RecentDeletions:
                 deletion.was_told_otherwise = not deletion.is_mass
             return 0.0, deletion.is_mass
 
+    def confirm(self, resource: Resource) -> None:
+        """Record the deletions that the API server has in the object's namespace.
+
+        Call this before a final deletion, and then call `judge` again. A namespace also seems quiet
+        if a watch has stalled in the middle of a prune. Errors of the REST client are raised,
+        except Forbidden, because deleting a namespace also deletes the operator's RoleBinding.
+
+        Only one page of each kind is read, so that a deletion costs no more in a large namespace.
+        """
+        with self._listing:
+            with self._lock:
+                deletion = self._record_locked(resource)
+            if deletion is None or deletion.is_confirmed:
+                return
+            settled_before = self._clock.monotonic() - QUIET_SECONDS
+            listed: list[Object] = []
+            try:
+                for kind in (LLDAP_USER, LLDAP_GROUP):
+                    found = self._kube.iter_objects(kind.kind, resource.namespace)
+                    listed += islice(found, PAGE_SIZE)
+            except StatusError as error:
+                if not is_forbidden(error):
+                    raise
+            with self._lock:
+                namespace = self._namespaces[resource.namespace]
+                known = len(namespace.deletions)
+                for obj in listed:
+                    self._record_locked(Resource(obj))
+                if len(namespace.deletions) > known:
+                    namespace.counted_at = -math.inf
+                for each in namespace.deletions.values():
+                    each.is_confirmed |= each.seen_at <= settled_before
+
     def is_needed_for_count(self, resource: Resource) -> bool:
         """Return whether a retained object must stay Terminating until lldap has its deletion time.
 
-        That is the case while the namespace has, or may soon have, a deletion that could be final.
+        That is the case while a deletion that could be final counts together with it, or may soon.
         Otherwise a restart during an outage of lldap would lose the retained objects of a prune,
         and the prune's other deletions would seem to be few.
         """
         with self._lock:
             if (deletion := self._record_locked(resource)) is None:
                 return False
-            if seconds := self._wait_locked(resource.namespace, deletion):
-                # No watch event arrives when the wait ends.
-                self._queues.set_timer_for_key(
-                    resource.kind, resource.key, seconds, PRIORITY_CHANGED
-                )
-                return True
-            return any(
-                each.is_terminating and not each.is_retained
+            seconds = self._wait_locked(resource.namespace, deletion)
+            is_needed = bool(seconds) or any(
+                each.is_terminating
+                and not each.is_retained
+                and abs(each.lifetime.deleted - deletion.lifetime.deleted) <= WINDOW_SECONDS
                 for each in self._namespaces[resource.namespace].deletions.values()
             )
+        if is_needed:
+            # The object gets no watch event when the wait or the other deletion ends.
+            seconds = seconds or _RECHECK_SECONDS
+            self._queues.set_timer_for_key(resource.kind, resource.key, seconds, PRIORITY_WAITED)
+        return is_needed
 
     def _wait_locked(self, namespace: str, deletion: _Deletion) -> float:
         quiet_at = self._namespaces[namespace].last_seen_at + QUIET_SECONDS
@@ -243,7 +294,8 @@ class RecentDeletions:
         living = [
             _lifetime(each)
             for each in cached
-            if each.namespace == name and not each.deleting and self._is_counted(each)
+            if each.namespace == name and self._is_counted(each)
+            if not each.deleting and each.uid not in namespace.deletions
         ]
         found = find_mass_deletions(living, [each.lifetime for each in deletions], known)
         for each in deletions:
@@ -264,4 +316,5 @@ def _lifetime(resource: Resource) -> Lifetime:
         email_key(str(resource.spec.get("email") or "")),
         created.timestamp() if created else -math.inf,
         deleted.timestamp() if deleted else math.inf,
+        in_dry_run(resource),
     )

@@ -142,7 +142,7 @@ def _describe_restore(
         (
             "If the name is meant for something or somebody new, apply this object with "
             "deletionPolicy: Delete, delete it, run "
-            f"{purge}, and apply the object again"
+            f"{purge} unless that deletion was final, and apply the object again"
         ),
     )
     return ". ".join(filter(None, sentences))

@@ -12,7 +12,7 @@ operator changes which deletions count together.
 import bisect
 import math
 from collections import defaultdict
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from typing import Final, NamedTuple
 
 WINDOW_SECONDS: Final = 60.0
@@ -29,6 +29,7 @@ class Lifetime(NamedTuple):
     email: str = ""
     created: float = -math.inf
     deleted: float = math.inf
+    is_dry_run: bool = False
 
     @property
     def manifest(self) -> tuple[str, str, str]:
@@ -42,44 +43,52 @@ class Lifetime(NamedTuple):
         return [(self.kind, field, value) for field, value in found if value]
 
 
+Claimants = Callable[[Lifetime], list[Lifetime]]
+
+
 def find_mass_deletions(
     living: Collection[Lifetime], deleted: Collection[Lifetime], known: Collection[Lifetime]
 ) -> set[Lifetime]:
     """Return those of a namespace's `deleted` objects that belong to a mass deletion.
 
     `known` has the deleted objects that are already known to belong to one. A deletion within a
-    minute of such an object continues that mass deletion, unless the object's file had been applied
-    again by then. Otherwise the end of a prune would be final after a restart of the operator.
+    minute of such an object continues that mass deletion, unless the object had been applied again
+    or replaced by then. Otherwise the end of a prune would be final after a restart.
     """
-    spans = list(_shrinking_spans(*_without_replacements(living, deleted)))
+    claimants = _index_claims(living)
+    spans = list(_shrinking_spans(*_without_replacements(living, deleted, claimants)))
     found = {*known, *_within(spans, deleted)}
-    applied = {each.manifest: each.created for each in living}
-    near = [
-        (
-            each.deleted - WINDOW_SECONDS,
-            min(each.deleted + WINDOW_SECONDS, applied.get(each.manifest, math.inf) - 1),
-        )
-        for each in found
-    ]
+    near = []
+    for old in found:
+        back = min((each.created for each in claimants(old)), default=math.inf)
+        near.append((old.deleted - WINDOW_SECONDS, min(old.deleted + WINDOW_SECONDS, back - 1)))
     return found.union(_within(near, deleted))
 
 
+def _index_claims(living: Iterable[Lifetime]) -> Claimants:
+    """Return a function that lists the living objects which share a claim with a deleted one.
+
+    An object in dry-run takes nothing over, so it has no claims here.
+    """
+    by_claim = defaultdict(list)
+    for each in living:
+        for claim in () if each.is_dry_run else each.claims:
+            by_claim[claim].append(each)
+    return lambda old: [each for claim in old.claims for each in by_claim.get(claim, ())]
+
+
 def _without_replacements(
-    living: Collection[Lifetime], deleted: Collection[Lifetime]
+    living: Collection[Lifetime], deleted: Collection[Lifetime], claimants: Claimants
 ) -> tuple[list[float], list[float]]:
     """Return the sorted times of the creations and deletions that changed the namespace's size.
 
     A deleted object and the object that replaces it count as one object that was always there. A
     file that is applied again replaces nothing, because it shows that the deletion was a mistake.
     """
-    claimants = defaultdict(list)
-    for each in living:
-        for claim in each.claims:
-            claimants[claim].append(each)
     replacements: set[Lifetime] = set()
     lost = []
     for old in deleted:
-        others = [e for claim in old.claims for e in claimants[claim] if e.manifest != old.manifest]
+        others = [each for each in claimants(old) if each.manifest != old.manifest]
         replacements.update(others)
         if not others:
             lost.append(old)
@@ -90,12 +99,19 @@ def _without_replacements(
 def _shrinking_spans(
     created: Sequence[float], deleted: Sequence[float]
 ) -> Iterator[tuple[float, float]]:
-    """Yield the first and last second of each period in which the namespace shrank by enough."""
+    """Yield the first and last second of each period in which the namespace shrank by enough.
+
+    The order within one second is unknown. An object that was created in the last second of the
+    period makes up for no deletion, because Argo CD may have pruned first.
+    """
     seconds = sorted(set(deleted))
     for index, first in enumerate(seconds):
-        before = bisect.bisect_right(created, first) - bisect.bisect_left(deleted, first)
+        existed = bisect.bisect_right(created, first)
+        before = existed - bisect.bisect_left(deleted, first)
         for last in seconds[index : bisect.bisect_right(seconds, first + WINDOW_SECONDS)]:
-            after = bisect.bisect_right(created, last) - bisect.bisect_right(deleted, last)
+            after = max(existed, bisect.bisect_left(created, last)) - bisect.bisect_right(
+                deleted, last
+            )
             if before - after >= max(FEWEST_OBJECTS, before * SMALLEST_SHARE):
                 yield first, last
 

@@ -113,6 +113,7 @@ class UserDeletion:
 
     def plan_deletion(self, resource: Resource) -> list[Change]:
         """Return the changes that deleting the LldapUser would make, for a dry run."""
+        self.entries.wait_until_settled(resource)
         cached = self.entries.entry_of(resource)
         # An account that still waits for a new password joins no group while its LldapUser
         # exists. Which groups it joins afterwards depends on its current groups, so read them from

@@ -4,7 +4,7 @@ import datetime
 
 import pytest
 
-from controller.api import INSTANCE_LABEL
+from controller.api import DRY_RUN_ANNOTATION, INSTANCE_LABEL
 from controller.ownership.recyclestate import recycle_state
 from controller.reconcilers.recyclebin.recentdeletions import LONGEST_WAIT_SECONDS, QUIET_SECONDS
 from sandbox.lldap.faults import refuse
@@ -212,6 +212,18 @@ def test_access_that_the_last_spec_takes_away_does_not_wait(last_spec):
     assert fates(bed, ["ann"]) == "g"
 
 
+def test_schema_that_is_deleted_with_its_holder_waits_without_a_warning():
+    bed = Bed(**SHIPPED)
+    bed.schema("room", deletionPolicy="Delete")
+    bed.user("ann", attributes=[{"name": "room", "value": ["1"]}])
+    bed.run(1)
+    bed.delete(USER, "ann")
+    bed.delete("LldapAttributeSchema", "user-room")
+    bed.run(5)
+    assert not bed.exists("LldapAttributeSchema", "user-room")
+    assert "AttributeInUse" not in bed.events.reasons()
+
+
 def test_loop_of_deletions_loses_only_its_first_two_accounts():
     bed, names = firm(6)
     delete(bed, names, gap=4)
@@ -278,6 +290,37 @@ def test_other_people_from_a_wrong_path_do_not_hide_a_mass_deletion(prune_first)
     assert fates(bed, names) == "bbbb"
 
 
+def test_wrong_path_is_recycled_if_the_prune_ends_in_the_second_of_the_apply():
+    bed, names = firm(4)
+    delete(bed, names[:2])
+    bed.run(1)
+    delete(bed, names[2:])
+    for number in range(4):
+        bed.user(f"stranger{number}")
+    bed.run(5)
+    assert fates(bed, names) == "bbbb"
+
+
+def test_copies_in_dry_run_replace_nothing():
+    bed, names = firm(6)
+    for name in names:
+        bed.user(name, object=f"new-{name}", annotations={DRY_RUN_ANNOTATION: "true"})
+    delete(bed, names)
+    bed.run(5)
+    assert fates(bed, names) == "bbbbbb"
+
+
+def test_leaver_is_gone_after_a_rename_whose_new_objects_came_late():
+    bed, names = firm(6)
+    delete(bed, names[:5])
+    bed.run(5)
+    for name in names[:5]:
+        bed.user(name, object=f"new-{name}")
+    bed.run(5)
+    delete(bed, names[5:], gap=4)
+    assert fates(bed, names) == "kkkkkg"
+
+
 # --- the decision holds ------------------------------------------------------------------------
 
 
@@ -297,6 +340,28 @@ def test_files_applied_again_during_the_wait_do_not_make_the_rest_final():
         bed.user(name, **RETAIN)
     bed.run(5)
     assert fates(bed, names) == "kkb"
+
+
+def test_deletions_that_a_stalled_watch_has_not_delivered_count(monkeypatch):
+    bed, names = firm(2)
+    bed.group("staff", **RETAIN)
+    bed.run(1)
+    (reflector,) = bed.operator.informers[GROUP].reflectors
+    monkeypatch.setattr(reflector, "step", lambda: 1.0)
+    bed.delete(GROUP, "staff")
+    delete(bed, names)
+    bed.run(10)
+    assert fates(bed, names) == "bb"
+
+
+def test_final_deletions_that_are_due_together_share_one_list_of_each_kind():
+    bed, names = firm(24)
+    bed.clear_logs()
+    delete(bed, names[:4])
+    bed.run(QUIET_SECONDS)
+    paths = [each.call.path for each in bed.api_transport.calls]
+    assert (paths.count(bed.path(USER)), paths.count(bed.path(GROUP))) == (1, 1)
+    assert fates(bed, names[:4]) == "gggg"
 
 
 def test_restart_during_the_wait_still_counts_the_retained_objects():
@@ -345,6 +410,26 @@ def test_retained_objects_alone_do_not_wait_for_lldap():
     delete(bed, names[:2])
     bed.run(QUIET_SECONDS + 1)
     assert bed.names(USER, "team-a") == names[2:]
+
+
+def test_retained_objects_stop_waiting_for_lldap_once_no_deletion_could_be_final():
+    bed, names = with_two_retained()
+    bed.lldap.hooks.append(refuse)
+    bed.delete_namespace("team-a")
+    bed.run(60, step=10)
+    assert bed.names(USER, "team-a") == names
+    bed.merge(USER, names[2], {"spec": RETAIN})
+    bed.run(30, step=10)
+    assert not any(bed.exists(USER, name) for name in names)
+
+
+def test_retained_object_does_not_wait_for_lldap_because_of_a_much_older_deletion():
+    bed, names = with_two_retained()
+    bed.lldap.hooks.append(refuse)
+    delete(bed, names[2:])
+    bed.run(100, step=50)
+    delete(bed, names[:1], gap=4)
+    assert bed.names(USER, "team-a") == names[1:]
 
 
 def test_loop_of_deletions_stays_a_mass_deletion_after_a_restart():
@@ -438,6 +523,22 @@ def test_plan_predicts_the_real_deletion(count, steps, fate):
     delete(bed, names[:count])
     bed.run(QUIET_SECONDS)
     assert fates(bed, names[:count]) == fate * count
+
+
+def test_doctor_says_that_only_a_mass_deletion_can_be_undone():
+    bed, _ = firm(1)
+    said = " ".join(run_on(bed, "doctor").said.split())
+    assert "undone within 5 minutes. Only a mass deletion can be undone" in said
+
+
+def test_dry_run_of_a_long_prune_reads_lldap_only_after_the_wait():
+    bed, names = firm(8)
+    for name in names:
+        bed.annotate(USER, name, "dry-run")
+    bed.run(1)
+    bed.clear_logs()
+    delete(bed, names, gap=2)
+    assert bed.operations() == []
 
 
 def test_requests_for_each_person_do_not_grow_with_the_length_of_a_prune():

@@ -5,6 +5,7 @@ import pytest
 from controller.reconcilers.common.namespaces import NAMESPACE_CHECK_SECONDS
 from tests.support import manifestfiles, planning
 from tests.support.bed import SHIPPED, Bed
+from tests.support.commandline import run_on
 from tests.support.directory import Directory
 
 USER = "LldapUser"
@@ -91,3 +92,12 @@ def test_dry_run_and_plan_predict_the_wait(bed):
     bed.delete(USER, "ann")
     bed.run(5)
     assert "wait until user ann is no longer in lldap_admin" in bed.message(USER, "ann")
+
+
+def test_access_names_no_end_for_a_protected_account_in_its_deletion_delay(bed):
+    bed.start(settings={"deletion_delay_seconds": 60})
+    bed.delete(USER, "ann")
+    bed.run(5)
+    ran = run_on(bed, "access", "--user=ann")
+    assert "lldap_admin" in ran.said
+    assert f"{bed.clock.now():%Y-%m-%d}" not in ran.said
