@@ -1880,6 +1880,8 @@ kind: ClusterRole
 metadata:
   name: lldap-operator-lldapgroup-editor
   labels:
+    rbac.authorization.k8s.io/aggregate-to-admin: 'false'
+    rbac.authorization.k8s.io/aggregate-to-edit: 'false'
     app.kubernetes.io/part-of: lldap-operator
 rules:
 - apiGroups:
@@ -1920,6 +1922,8 @@ kind: ClusterRole
 metadata:
   name: lldap-operator-lldapmembership-editor
   labels:
+    rbac.authorization.k8s.io/aggregate-to-admin: 'false'
+    rbac.authorization.k8s.io/aggregate-to-edit: 'false'
     app.kubernetes.io/part-of: lldap-operator
 rules:
 - apiGroups:
@@ -1960,6 +1964,8 @@ kind: ClusterRole
 metadata:
   name: lldap-operator-lldapuser-editor
   labels:
+    rbac.authorization.k8s.io/aggregate-to-admin: 'false'
+    rbac.authorization.k8s.io/aggregate-to-edit: 'false'
     app.kubernetes.io/part-of: lldap-operator
 rules:
 - apiGroups:

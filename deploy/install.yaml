@@ -1832,6 +1832,8 @@ kind: ClusterRole
 metadata:
   name: lldap-operator-lldapgroup-editor
   labels:
+    rbac.authorization.k8s.io/aggregate-to-admin: 'false'
+    rbac.authorization.k8s.io/aggregate-to-edit: 'false'
     app.kubernetes.io/part-of: lldap-operator
 rules:
 - apiGroups:
@@ -1872,6 +1874,8 @@ kind: ClusterRole
 metadata:
   name: lldap-operator-lldapmembership-editor
   labels:
+    rbac.authorization.k8s.io/aggregate-to-admin: 'false'
+    rbac.authorization.k8s.io/aggregate-to-edit: 'false'
     app.kubernetes.io/part-of: lldap-operator
 rules:
 - apiGroups:
@@ -1912,6 +1916,8 @@ kind: ClusterRole
 metadata:
   name: lldap-operator-lldapuser-editor
   labels:
+    rbac.authorization.k8s.io/aggregate-to-admin: 'false'
+    rbac.authorization.k8s.io/aggregate-to-edit: 'false'
     app.kubernetes.io/part-of: lldap-operator
 rules:
 - apiGroups:

@@ -15,7 +15,7 @@ from sandbox.controlplane import ASSETS_VARIABLE
 from tests.compat.released.commits import COMMITS, NO_HISTORY, unpack
 from tests.support.cluster import new_cluster
 from tests.support.envtest import wait_until
-from tests.support.helm import helm, is_helm_3
+from tests.support.helm import helm
 from tests.support.installed import NO_MANAGER
 from tests.support.kustomize import DEPLOY
 
@@ -140,25 +140,16 @@ def test_upgrade_leaves_built_in_roles_only_reading_and_ends_adoption(
     for kind in KINDS:
         role = f"clusterrole/{HOME}-{kind.kind.lower()}-editor"
         labels = cluster.kubectl("get", role, "--output=jsonpath={.metadata.labels}").stdout
-        assert "aggregate-to" not in labels
+        assert '"true"' not in labels
     for role in ROLES:
         wait_until(lambda role=role: allowed(cluster, role) == READING, f"{role} only reads")
     assert adoption(cluster) == ""
 
 
-def test_labels_that_kubectl_set_before_a_switch_to_helm_4_go_with_one_command(cluster, old):
-    """Helm 4 applies server-side, which keeps a field that another field manager has set too."""
-    if is_helm_3():
-        pytest.skip("Helm 3 removes the labels itself")
-    raw(*SERVER_SIDE)(cluster, old)
-    cluster.kubectl("-n", HOME, "delete", "deployments,configmaps", "--all")
-    chart(cluster, old, "--take-ownership", "--force-conflicts")
-    chart(cluster, DEPLOY, "--server-side=true", "--force-conflicts")
-    editors = [f"{HOME}-{kind.kind.lower()}-editor" for kind in TEAM_KINDS]
-    shown = "--output=jsonpath={..metadata.labels}"
-    assert "aggregate-to-edit" in cluster.kubectl("get", "clusterroles", *editors, shown).stdout
-    labels = (f"rbac.authorization.k8s.io/aggregate-to-{role}-" for role in ("edit", "admin"))
-    cluster.kubectl("label", "clusterrole", *editors, *labels)
+def test_upgrade_takes_the_permission_away_although_another_field_manager_gave_it(cluster, old):
+    raw(*SERVER_SIDE, "--field-manager=former-tool")(cluster, old)
+    wait_until(lambda: allowed(cluster, "edit") == READING | WRITING, "edit writes")
+    raw(*SERVER_SIDE)(cluster, DEPLOY)
     for role in ROLES:
         wait_until(lambda role=role: allowed(cluster, role) == READING, f"{role} only reads")
 
