@@ -122,6 +122,31 @@ def test_fuzzer_reports_short_failing_sequence_when_operator_never_removes_membe
     assert not compare(shrunk)[0]
 
 
+@pytest.mark.parametrize(
+    ("target", "value", "name", "said"),
+    [
+        (
+            "recyclebin.shrinking.FEWEST_OBJECTS",
+            4,
+            "a mass deletion with a retained object is restored with its uuids and its members",
+            "missing: ann exists",
+        ),
+        (
+            "common.namespaces.NamespaceCheck.wait_for_admin",
+            lambda *_: None,
+            "the deleted object of a protected account waits until it says Retain",
+            "gone too early: cyd",
+        ),
+    ],
+    ids=["mass deletion", "protected account"],
+)
+def test_model_reports_operator_with_another_rule_for_deletions(
+    monkeypatch, target, value, name, said
+):
+    monkeypatch.setattr(f"controller.reconcilers.{target}", value)
+    assert said in compare(History.of(REGRESSIONS[name]))[0]
+
+
 @pytest.mark.parametrize("edit", [{}, {"groups": []}, {"disabled": True}], ids=str)
 def test_unpaused_retained_user_is_in_restored_group_only_if_last_spec_grants_membership(edit):
     name = "a paused user that is being deleted with Retain does not rejoin a restored group"

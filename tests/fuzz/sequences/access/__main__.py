@@ -33,6 +33,8 @@ def main():
     print(
         f"{counts['rounds']} rounds, {counts['open']} with an outcome that the manual leaves open; "
         f"{counts['previews']} dry runs compared; {counts['held']} rounds with held deletions; "
+        f"{counts['mass deletions']} with a mass deletion under the shipped defaults; "
+        f"{counts['protected']} with the deletion of a protected account; "
         f"{counts['ended early']} histories ended early"
     )
     return 1 if failed else 0

@@ -54,6 +54,8 @@ def false_statuses(model, statuses):
                 wrong.append(f"{name} says {status.reason}, but it is {obj.resting}")
         elif obj and obj.deleted:
             wrong += [f"{name} is Ready, but it is being deleted"] if status.is_ready else []
+            if obj.waits_for_admin and status.reason != "ProtectedAccount":
+                wrong.append(f"{name} says {status.reason}, but it waits for an admin")
         else:
             check = _user if name in USERS else _membership if "-" in name else _group
             wrong += [f"{name} says {status.reason}, but {x}" for x in check(model, name, status)]
@@ -186,9 +188,12 @@ def false_preview(name, message, change, status):
         if user in USERS and (fact in change.after) != (verb == "to"):
             wrong.append(f"is wrong about: {fact}")
     failure = re.search(r"(?:would fail:|report) (\w+)", message)
+    expected = failure and failure[1]
+    if re.search(r"wait until user \w+ is no longer in", message):
+        expected = "ProtectedAccount"
     fails = status.reason if status != NONE and not status.is_ready else None
-    if (failure and failure[1]) != fails and not (fails == "Deleting" and not failure):
-        wrong.append(f"expects {failure[1] if failure else 'no failure'}, not {status.reason}")
+    if expected != fails and not (fails == "Deleting" and not expected):
+        wrong.append(f"expects {expected or 'no failure'}, not {status.reason}")
     return [f"the dry-run of {name} {each}" for each in wrong]
 
 

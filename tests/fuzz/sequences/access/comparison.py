@@ -103,6 +103,10 @@ class Comparison:
         holds = (false_holds(model, self.player.held, self._round) for model in fitting)
         wrong += min(holds, key=len, default=[])
         self.counts["held"] += bool(self.player.held)
+        self.counts["mass deletions"] += self.player.had_mass_deletion
+        self.counts["protected"] += any(
+            each.waits_for_admin for model in fitting for each in model.objects.values()
+        )
         for model in fitting:
             model.remember(logins)
         if fitting and not wrong:

@@ -25,6 +25,8 @@ DEFAULTS = {
     "recycle_bin": False,
     "dates": "exact",
     "mass_deletion_scope": None,
+    # The shipped defaults replace "adoption", and exclude "recycle_bin" and "mass_deletion_scope".
+    "shipped": False,
 }
 WEIGHTS = {
     "create": 16,
@@ -80,10 +82,13 @@ PLOTS = {
     "claim_in_second_cluster": 1,
     "rename_moved_file": 2,
     "prune": 2,
+    "prune_and_undo": 1,
+    "delete_protected": 3,
 }
 ROUNDS = 8
 # The guard against mass deletion needs these settings.
 _GUARD_NEEDS = {"deletion_delay": 30, "recycle_bin": True}
+_NOT_WITH_SHIPPED = ("adoption", "recycle_bin", "mass_deletion_scope")
 
 
 @dataclass(frozen=True)
@@ -140,6 +145,12 @@ class _Author:
             # A hold needs several deletions, and the scopes differ only across namespaces.
             self._users = list(USERS)
             self._plots["prune"] *= 10
+        if model.has_defaults and "prune_and_undo" in self._plots:
+            # A mass deletion needs three objects in one namespace.
+            self._users = sorted({*self._users, *USERS[:2]})
+            self._groups = sorted({*self._groups, GROUPS[0]})
+            self._joinable = self._groups + [each for each in self._joinable if each in BUILT_IN]
+            self._plots["prune_and_undo"] *= 20
         self._weights = {
             verb: weight * (1 if weight >= 10 else self._one(0, 1, 3))
             for verb, weight in WEIGHTS.items()
@@ -257,6 +268,13 @@ class _Author:
         shown = one(name, name, target, written)
         delete = ["delete", name, one(*CASCADES)]
         edits = [["edit", shown, dict([one(*self._fields(shown))])] for _ in range(one(1, 2))]
+        everything, protector = self._users + self._groups, one(*BUILT_IN)
+        pruned = [each for each in everything if self._random.random() < 0.85]
+        ends_of_wait = [
+            ["remove_by_hand", user, protector],
+            ["edit", user, {"deletionPolicy": "Retain"}],
+            ["delete_namespace", self._model.home(user)],
+        ]
         plots = {
             "preview": [
                 [
@@ -300,6 +318,17 @@ class _Author:
                 [self._create(each) for each in self._users],
                 [["delete", each, "background"] for each in self._some(self._users + self._groups)],
             ],
+            "prune_and_undo": [
+                [self._create(each) for each in everything],
+                play(*(["delete", each, "background"] for each in pruned)),
+                play(*map(self._create, pruned)),
+            ],
+            "delete_protected": [
+                [["add_by_hand", user, protector]],
+                play(["delete", user, one(*CASCADES)]),
+                *one([], [play()]),
+                play(one(*ends_of_wait)),
+            ],
         }
         return plots[plot]
 
@@ -323,6 +352,9 @@ def random_history(seed, without=()):
         drawn |= _GUARD_NEEDS
     else:
         drawn["mass_deletion_scope"] = None
+    if seed % 3 == 2 and "shipped" not in without:
+        drawn = {key: each for key, each in drawn.items() if key not in _NOT_WITH_SHIPPED}
+        drawn["shipped"] = True
     settings = DEFAULTS | {key: value for key, value in drawn.items() if key not in without}
     model, steps = Model(settings), []
     for proposed in islice(_Author(source, model, without).rounds(), ROUNDS):

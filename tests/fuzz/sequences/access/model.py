@@ -50,8 +50,14 @@ class Model(MembershipRules, RecycleBinRules):
     # --- what people do in Kubernetes ----------------------------------------------------------
 
     def create(self, name, spec):
+        if any(each.round == self.round for each in self.deletions):
+            self._blur_count(name)
         self.objects[name] = Object(dict(spec), self.new_number())
         self.objects[name].admitted = self._orphans.pop(name, set()) & set(spec.get("groups") or ())
+
+    def _blur_count(self, name):
+        if self.has_defaults and name in USERS + GROUPS:
+            self.blurred.append(self.home(name))
 
     def edit(self, name, change):
         self.objects[name].spec.update(change)
@@ -88,6 +94,9 @@ class Model(MembershipRules, RecycleBinRules):
             self.delete_secret(name)
 
     def force_delete(self, name):
+        if self.has_defaults:
+            self.delete(name)
+            self._blur_count(name)
         self._orphans[name] = self.objects[name].admitted
         retains = self.objects.pop(name).spec.get("deletionPolicy") == "Retain"
         self._lose_status(name)
@@ -181,6 +190,9 @@ class Model(MembershipRules, RecycleBinRules):
     def add_by_hand(self, user, group):
         self.reasons[user, group].add(HAND)
 
+    def remove_by_hand(self, user, group):
+        self.reasons[user, group].clear()
+
     def set_by_hand(self, name):
         self.entries[name].attribute = "by hand"
 
@@ -263,6 +275,7 @@ class Model(MembershipRules, RecycleBinRules):
         self._former = {name: each.uuid for name, each in self.entries.items()}
         self.note_passwords(logins)
         self.round += 1
+        self.blurred.clear()
 
     def settle(self):
         """Apply all changes that the operator is expected to make by the end of the round."""
@@ -270,6 +283,8 @@ class Model(MembershipRules, RecycleBinRules):
         self._members = {pair for pair, why in self.reasons.items() if why}
         self.admins |= {user for user, group in self._members if group == "lldap_admin"}
         self._included = {each for each in self._inclusions if INCLUDED in self.reasons[each[:2]]}
+        if self.has_defaults:
+            self.find_mass_deletions()
         self.claim_all()
         self.end_remembered_reasons()
         self.empty_bin()
@@ -391,8 +406,17 @@ class Model(MembershipRules, RecycleBinRules):
             return True
         return obj.is_gone and not (self._deletes(name) or self.locks_out(obj))
 
+    def _wait_if_protected(self, name):
+        """Keep an LldapUser that would delete a protected account, and end its `spec.groups`."""
+        obj = self.objects[name]
+        is_refused = bool(self.owner(name) and self._deletes(name) and self.protectors(name))
+        obj.waits_for_admin = is_refused and self.home(name) not in self.terminating
+        if obj.waits_for_admin:
+            self._leave_spec_groups(name)
+        return obj.waits_for_admin
+
     def _finalize_all(self, named):
-        going = [name for name in self.objects if self._may_go(name)]
+        going = [n for n in self.objects if self._may_go(n) and not self._wait_if_protected(n)]
         named |= {pair for pair, why in self.reasons.items() if SPEC in why}
         staying = [n for n in going if n in GROUPS and self.owner(n) and not self._deletes(n)]
         including = {name for name in staying if self.objects[name].spec.get("includeGroups")}
@@ -429,13 +453,16 @@ class Model(MembershipRules, RecycleBinRules):
         entry.left_by = (self.home(name), entry.origin)
         entry.origin, entry.is_declared = "", goes and entry.is_declared
         entry.is_reserved = not goes and self.objects[name].successor == "a former object"
-        if goes and self.settings["recycle_bin"]:
+        if goes and self.is_recycled(name):
             self.move_to_bin(name)
         elif goes:
             self.delete_entry(name)
         elif name in USERS and policy != "Retain":
-            for group in GROUPS + BUILT_IN:
-                # The account keeps a group that it was also added to in lldap.
-                if HAND not in self.reasons[name, group]:
-                    self.reasons[name, group].discard(SPEC)
+            self._leave_spec_groups(name)
         del self.objects[name]
+
+    def _leave_spec_groups(self, user):
+        for group in GROUPS + BUILT_IN:
+            # The account keeps a group that it was also added to in lldap.
+            if HAND not in self.reasons[user, group]:
+                self.reasons[user, group].discard(SPEC)

@@ -7,7 +7,7 @@ from contextlib import suppress
 import orjson
 
 from controller.api import API_VERSION, GROUP, KINDS, PAUSED_ANNOTATION
-from controller.api.names import SUCCESSOR_ANNOTATION
+from controller.api.names import FORMER_OWNER_ATTRIBUTE, OWNER_ATTRIBUTE, SUCCESSOR_ANNOTATION
 from controller.configuration.values import Adoption, MassDeletionScope
 from controller.kubernetes.cluster import KUBE_SYSTEM
 from controller.ownership.recyclestate import recycle_state
@@ -25,7 +25,7 @@ from tests.fuzz.sequences.access.state import (
     pair_of,
 )
 from tests.support import accounts, backups, beds
-from tests.support.bed import NAMESPACES, Bed
+from tests.support.bed import NAMESPACES, SHIPPED, Bed
 from tests.support.commandline import operator_settings, run_on
 from tests.support.directory import Directory
 from tests.support.kubebed import status_answer
@@ -38,6 +38,8 @@ RESET = f"{GROUP}/reset-password-at"
 # The seconds to wait in turn at the end of a round. They cover retries, the deletion delay and the
 # operator's one-minute grace periods.
 WAITS = (5, 61, 61)
+# With the shipped defaults, a mass deletion takes access away after five minutes.
+MASS_DELAY_SECONDS = 300
 RETAINING = ("delete", "delete_all", "delete_namespace", "force_delete", "rest", "rename_group")
 WRITES = ("create", "update", "delete", "add", "remove", "/auth/opaque/register/finish")
 
@@ -89,9 +91,9 @@ class Player:
             rules |= {"mass_deletion_scope": MassDeletionScope(scope)}
         # Histories have no LldapAttributeSchemas, because test_schemas.py covers them.
         rules |= {"require_attribute_schema": False}
-        self.bed = HistoryBed(
-            installed=True, seed=settings["seed"], adoption=Adoption(settings["adoption"]), **rules
-        )
+        self._has_defaults = settings["shipped"]
+        rules |= SHIPPED if self._has_defaults else {"adoption": Adoption(settings["adoption"])}
+        self.bed = HistoryBed(installed=True, seed=settings["seed"], **rules)
         self.directory = Directory(self.bed)
         self.directory.make_attribute("phone")
         self.directory.make_attribute("room", group=True)
@@ -109,6 +111,7 @@ class Player:
         self._denied = {}
         # The users and groups whose deletion was held in the last round.
         self.held = set()
+        self.had_mass_deletion = False
         self._operator_down = self._lldap_down = self._needs_resync = False
         self._has_exact_members = self._has_retained = self._has_written = False
         # The number of writes that remain until the operator crashes or lldap goes down.
@@ -143,6 +146,10 @@ class Player:
         """Convert a spec of the model into a real spec, with each group's current name in lldap."""
         lists = [key for key in ("groups", "includeGroups") if spec.get(key)]
         spec = spec | {key: [self.called[group] for group in spec[key]] for key in lists}
+        if self._has_defaults and "disabled" in spec:
+            # Only an explicit false ends the lock-out that an earlier LldapUser has asked for. The
+            # model does not cover such a lock-out.
+            spec["disabled"] = bool(spec["disabled"])
         if "attribute" in spec:
             value = spec.pop("attribute")
             spec["attributes"] = value and [{"name": attribute_of(name), "value": [value]}]
@@ -151,6 +158,7 @@ class Player:
     def create(self, name, spec):
         if name in USERS:
             identity = {"username": name, "email": f"{name}@example.org"}
+            spec = {"disabled": False} | spec if self._has_defaults else spec
         elif name in GROUPS:
             identity = {"displayName": self.called[name]}
         else:
@@ -158,7 +166,21 @@ class Player:
             identity = {"userName": user, "groupName": self.called[group]}
         self.names.setdefault(name, name.replace("_", "-"))
         kind, called, namespace = self.address(name)
+        if self._has_defaults and name in USERS + GROUPS:
+            self._invite(name)
         self.bed.apply(kind, called, identity | self._spelled(name, spec), namespace)
+
+    def _invite(self, name):
+        """Invite the object to adopt an account or group that no object has ever owned."""
+        ui, (_, called, namespace) = self.directory, self.address(name)
+        if name in USERS:
+            entry, has, read, write = name, ui.has_user, ui.user, ui.set_owner_attr
+        else:
+            entry, has, read = self.called[name], ui.has_group, ui.group
+            write = ui.set_group_owner_attr
+        traces = {OWNER_ATTRIBUTE, FORMER_OWNER_ATTRIBUTE}
+        if has(entry) and not traces & read(entry).attributes.keys():
+            write(entry, f"invite default {namespace}/{called}")
 
     def _manifest(self, name):
         """Capture the object's manifest, and return a function that applies it again.
@@ -399,6 +421,9 @@ class Player:
         if user not in self.directory.members(self.called[group]):
             self.directory.add(user, self.called[group])
 
+    def remove_by_hand(self, user, group):
+        self.directory.remove(user, self.called[group])
+
     def set_by_hand(self, name):
         with self.bed.lldap.database() as store:
             table = store.state.users if name in USERS else store.state.groups
@@ -498,6 +523,10 @@ class Player:
         self._advance(WAITS[0], operators)
         self.after_retries()
         self._wait(WAITS[1:], operators)
+        is_pending = not all(each.is_locked_out for each in self._in_bin())
+        self.had_mass_deletion = self._has_defaults and is_pending
+        if self.had_mass_deletion:
+            self._wait((MASS_DELAY_SECONDS, *WAITS), operators)
         self.held = set()
         while self.bed.operator.settings.mass_deletion_threshold and (held := self._confirm_held()):
             assert not held & self.held, f"a confirmed deletion is still held: {held}"
@@ -510,10 +539,13 @@ class Player:
             if bed.api.store.get("namespaces", name) is None:
                 bed.admin.post("/api/v1/namespaces", {"metadata": {"name": name}})
 
+    def _in_bin(self):
+        entries = self.bed.operator.reconcilers.sweeper.bin.entries()
+        return list(filter(None, map(recycle_state, entries)))
+
     def _confirm_held(self):
         """Confirm all held deletions as an admin would, and return their names in the model."""
-        states = map(recycle_state, self.bed.operator.reconcilers.sweeper.bin.entries())
-        held = {each.name.rstrip("x") for each in states if each and each.held}
+        held = {each.name.rstrip("x") for each in self._in_bin() if each.held}
         if held:
             environ = operator_settings(self.bed)
             assert run_on(self.bed, "deletions", "--confirm-all", environ=environ).code == 0

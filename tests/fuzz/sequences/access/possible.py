@@ -83,6 +83,9 @@ def _fits(model, step, verbs):  # noqa: C901, PLR0911, PLR0912  a table
     def is_active(name):
         return is_served(name) and not objects[name].resting
 
+    def is_waiting(name):
+        return name in objects and objects[name].waits_for_admin and not verbs & set(INTERRUPTIONS)
+
     def is_visible(name):
         return name in entries and not entries[name].binned
 
@@ -93,6 +96,7 @@ def _fits(model, step, verbs):  # noqa: C901, PLR0911, PLR0912  a table
             return name not in objects and _is_permitted(model, name, spec)
         case ["edit", name, spec]:
             there = name in objects and not objects[name].deleted
+            there |= is_waiting(name) and spec == {"deletionPolicy": "Retain"}
             return there and _is_permitted(model, name, spec)
         case ["rest", name, annotation]:
             there = name in objects and objects[name].resting != annotation
@@ -101,7 +105,11 @@ def _fits(model, step, verbs):  # noqa: C901, PLR0911, PLR0912  a table
             return is_served(name) and name not in BUILT_IN
         case ["delete_all" | "delete_namespace" as verb, namespace, *_]:
             uninstalls = (verb, namespace) == ("delete_namespace", OWN_NAMESPACE)
-            return not uninstalls and all(map(is_active, model.names_in(namespace)))
+            ends_wait = verb == "delete_namespace"
+            return not uninstalls and all(
+                is_active(name) or (ends_wait and is_waiting(name))
+                for name in model.names_in(namespace)
+            )
         case ["force_delete", name]:
             return is_served(name) and "erase_grants" not in verbs and not _has_twin(model, name)
         case ["name_own_successor", name]:
@@ -119,8 +127,8 @@ def _fits(model, step, verbs):  # noqa: C901, PLR0911, PLR0912  a table
             return is_active(name) and not objects[name].misnamed and _can_move(model, name)
         case ["adopt_elsewhere", name, _]:
             is_free = is_visible(name) and not entries[name].origin and name not in objects
-            trusted = model.settings["adoption"] == "Always"
-            return is_free and _can_move(model, name) and (trusted or not _is_linked(model, name))
+            may_adopt = model.adopts_all or not (model.has_defaults or _is_linked(model, name))
+            return is_free and _can_move(model, name) and may_adopt
         # A restore loses the statuses and the operator's memory. If the record of grants is erased
         # too, the operator cannot know which memberships it granted.
         case ["restore", _]:
@@ -151,6 +159,8 @@ def _fits(model, step, verbs):  # noqa: C901, PLR0911, PLR0912  a table
             is_new = not (model.reasons[user, group] or model.protectors(user))
             is_going = user in objects and objects[user].deleted and "stop_lldap" in verbs
             return is_visible(user) and is_visible(group) and is_new and not is_going
+        case ["remove_by_hand", user, group]:
+            return is_waiting(user) and model.reasons[user, group] == {HAND}
         case ["set_by_hand", name]:
             return is_visible(name) and not verbs & set(INTERRUPTIONS)
         case ["change_password", user]:
@@ -238,7 +248,8 @@ def _can_take_back(model):
     """Return whether the model can predict the result of restoring lldap's backup.
 
     No object may be paused, in dry-run or being deleted. Each object must also be allowed to adopt
-    the entry that the backup has under its name.
+    the entry that the backup has under its name. With the shipped defaults, an object adopts
+    nothing, and a person's account that the backup lacks stays deleted.
     """
     entries, reasons, _ = model.backup
     if any(each.resting or each.deleted for each in model.objects.values()):
@@ -249,6 +260,9 @@ def _can_take_back(model):
     if any(_is_guarded(model, user, reasons) for user in USERS):
         return False
     unowned = [n for n in model.objects if n in entries and not entries[n].origin]
+    if model.has_defaults:
+        strange = [n for n in unowned if model.home(n) not in entries[n].left_by]
+        return not strange and model.objects.keys() & set(USERS) <= entries.keys()
     return all(model.is_trusted(n) or not _is_linked(model, n, reasons) for n in unowned)
 
 

@@ -1,10 +1,49 @@
 """The model's rules for the recycle bin, as described in docs/guides/recycle-bin.md."""
 
 from tests.fuzz.sequences.access.passwords import PasswordPromises
-from tests.fuzz.sequences.access.state import BUILT_IN, HAND, INCLUDED, LOST, RETAINED, SPEC, USERS
+from tests.fuzz.sequences.access.state import (
+    BUILT_IN,
+    GROUPS,
+    HAND,
+    INCLUDED,
+    LOST,
+    RETAINED,
+    SPEC,
+    USERS,
+)
+from tests.fuzz.shrinking import is_mass_loss
 
 
 class RecycleBinRules(PasswordPromises):
+    def __init__(self, settings):
+        super().__init__(settings)
+        # The namespaces in which a deletion of this round may or may not count. The operator can
+        # miss a forced deletion, and a new object makes up for a deletion only in a later second.
+        self.blurred = []
+
+    def find_mass_deletions(self):
+        """Decide which of this round's deletions belong to a mass deletion.
+
+        The steps of a round take less than a minute, and more than a minute lies between rounds.
+        """
+        counted = [e for e in self.deletions if e.round == self.round and e.name in USERS + GROUPS]
+        for namespace in self.settings["namespaces"]:
+            names = [n for n in self.names_in(namespace) if n in USERS + GROUPS]
+            objects = [self.objects[name] for name in names]
+            new = [each for each in objects if each.deleted and each.is_mass is None]
+            left = sum(not each.deleted for each in objects)
+            most = sum(each.namespace == namespace for each in counted)
+            fewest = most - self.blurred.count(namespace)
+            is_mass = is_mass_loss(left + fewest, left)
+            if new and not is_mass and is_mass_loss(left + most, left):
+                is_mass = self.either(f"{namespace} has shrunk enough")
+            for each in new:
+                each.is_mass = is_mass
+
+    def is_recycled(self, name):
+        """Return whether deleting the object's entry moves it to the recycle bin."""
+        return self.objects[name].is_mass if self.has_defaults else self.settings["recycle_bin"]
+
     def move_to_bin(self, name):
         """Move an account or group to the recycle bin, and remove all its memberships.
 

@@ -1330,7 +1330,7 @@ a protected account joins an including group when its disabled object is gone:
   settings: {adoption: IfUnprivileged, namespaces: [team-b, team-a]}
   steps:
     - [create, blue, {allowedNamespaces: ['*'], includeGroups: [lldap_admin]}]
-    - [create, bob, {}]
+    - [create, bob, {deletionPolicy: Retain}]
     - [edit, lldap_admin, {allowedNamespaces: [team-a]}]
     - [settle]
     - [edit, bob, {disabled: true}]
@@ -1351,9 +1351,22 @@ a protected account joins an including group when its disabled object is in dry-
     - [rest, bob, dry-run]
     - [delete, bob, background]
     - [settle]
+a protected account stays in an including group while its disabled object goes:
+  settings: {adoption: IfUnprivileged, namespaces: [team-b, team-a]}
+  steps:
+    - [create, blue, {allowedNamespaces: ['*'], includeGroups: [lldap_admin]}]
+    - [create, bob, {deletionPolicy: Retain}]
+    - [edit, lldap_admin, {allowedNamespaces: [team-a]}]
+    - [settle]
+    - [rest, bob, paused]
+    - [edit, bob, {disabled: true}]
+    - [delete, bob, background]
+    - [add_by_hand, bob, lldap_admin]
+    - [settle]
     - [rest, bob, '']
     - [settle]
-a protected account stays in an including group while its disabled object goes:
+a protected account leaves an including group while its disabled object waits:
+  fails: The operator applies the last spec as if the object were already gone.
   settings: {adoption: IfUnprivileged, namespaces: [team-b, team-a]}
   steps:
     - [create, blue, {allowedNamespaces: ['*'], includeGroups: [lldap_admin]}]
@@ -2334,4 +2347,66 @@ a change to GenerateOnce sets no password on an account that was enabled after a
     - [create, bob, {passwordPolicy: Manage}]
     - [reconcile, 3]
     - [edit, bob, {passwordPolicy: GenerateOnce}]
+    - [settle]
+a mass deletion with a retained object is restored with its uuids and its members:
+  settings: {shipped: true}
+  steps:
+    - [create, red, {}]
+    - [create, ann, {}]
+    - [create, bob, {deletionPolicy: Retain}]
+    - [settle]
+    - [add_by_hand, ann, red]
+    - [settle]
+    - [stop_lldap]
+    - [delete, bob, background]
+    - [delete, red, background]
+    - [delete, ann, background]
+    - [stop_operator]
+    - [settle]
+    - [create, red, {}]
+    - [create, ann, {}]
+    - [settle]
+two deletions in each of two namespaces are final:
+  settings: {shipped: true}
+  steps:
+    - [create, ann, {}]
+    - [create, bob, {}]
+    - [create, cyd, {}]
+    - [create, blue, {}]
+    - [settle]
+    - [delete_all, lldap-system, background]
+    - [delete_all, team-a, background]
+    - [settle]
+the deleted object of a protected account waits until the account leaves lldap_admin:
+  settings: {shipped: true}
+  steps:
+    - [create, blue, {}]
+    - [create, cyd, {groups: [blue]}]
+    - [settle]
+    - [add_by_hand, cyd, lldap_admin]
+    - [delete, cyd, background]
+    - [settle]
+    - [remove_by_hand, cyd, lldap_admin]
+    - [settle]
+the deleted object of a protected account waits until it says Retain:
+  settings: {shipped: true}
+  steps:
+    - [create, blue, {}]
+    - [create, cyd, {groups: [blue]}]
+    - [settle]
+    - [add_by_hand, cyd, lldap_admin]
+    - [delete, cyd, background]
+    - [settle]
+    - [edit, cyd, {deletionPolicy: Retain}]
+    - [settle]
+the deleted object of a protected account waits until its namespace is deleted:
+  settings: {shipped: true}
+  steps:
+    - [create, blue, {}]
+    - [create, cyd, {groups: [blue]}]
+    - [settle]
+    - [add_by_hand, cyd, lldap_admin]
+    - [delete, cyd, background]
+    - [settle]
+    - [delete_namespace, team-a]
     - [settle]

@@ -42,6 +42,10 @@ class Object:
     # Whether the object was seen to be gone from the API server. A deletion that changes nothing in
     # lldap can finish during an outage.
     is_gone: bool = False
+    # Whether the object was deleted as part of a mass deletion. None means not decided yet.
+    is_mass: bool | None = None
+    # Whether the deleted LldapUser stays Terminating, because its account is protected.
+    waits_for_admin: bool = False
     # Whether the object owns its account or group in lldap.
     owns: bool = False
     # Whether the operator has yet to reconcile the object.
@@ -112,7 +116,7 @@ class Entry:
 
 
 class Deletion(NamedTuple):
-    """The request to delete an object, as the guard against mass deletion counts it."""
+    """The request to delete an object, as the rules about mass deletions count it."""
 
     name: str
     uid: int
@@ -164,6 +168,15 @@ class State:
         self.round = 0
         self.deletions = []
         self.admins = set()
+
+    @property
+    def has_defaults(self):
+        """Whether the operator has the shipped defaults for adoption, re-creation and deletion."""
+        return self.settings["shipped"]
+
+    @property
+    def adopts_all(self):
+        return self.settings["adoption"] == "Always" and not self.has_defaults
 
     def copy(self):
         """Return a deep copy of the model.
@@ -232,7 +245,7 @@ class State:
 
     def is_trusted(self, name):
         """Return whether the object may adopt and change even privileged accounts and groups."""
-        return self.settings["adoption"] == "Always" or self.home(name) == OWN_NAMESPACE
+        return self.adopts_all or self.home(name) == OWN_NAMESPACE
 
     def protectors(self, name):
         """Return the built-in groups whose membership protects the account from its LldapUser."""
