@@ -26,6 +26,7 @@ from controller.configuration.values import Adoption
 from controller.ownership.ownerattribute import Invitation, OwnerAttribute, parse_owner
 from lldap.names import BUILT_IN_GROUPS, group_key, user_key
 from tests.fuzz.faults.access import Access
+from tests.fuzz.faults.massdeletions import against_final_deletion, against_recycling
 from tests.fuzz.faults.recyclebin import (
     against_erasing,
     against_restoring,
@@ -188,10 +189,24 @@ class Rights:
 
     def _updateGroup(self, variables, obj):
         group = variables["group"]
+        if self._notes_deleted_account(group, obj):
+            return
         yield from self._groups(obj, group["id"])
         row = self._stores.group(group["id"])
         if row is not None:
             yield from self._change(obj, row, group, fields=bool(group.get("displayName")))
+
+    def _notes_deleted_account(self, sent, obj):
+        """Return whether the update only notes on lldap_admin that the account of `obj` is gone."""
+        changed = [*_inserted(sent["insertAttributes"]), *sent["removeAttributes"]]
+        is_note = changed == [FORMER_OWNER_ATTRIBUTE] and not sent.get("displayName")
+        return (
+            is_note
+            and sent["id"] == self._stores.group_named("lldap_admin")[0]
+            and obj["kind"] == LLDAP_USER.kind
+            and not self._bed.operator.settings.recreate_deleted_accounts
+            and self._stores.user(obj["spec"]["username"]) is None
+        )
 
     def _deleteGroup(self, variables, obj):
         yield from self._groups(obj, variables["groupId"])
@@ -347,8 +362,9 @@ class Rights:
         inserted = _inserted(sent["insertAttributes"])
         new = inserted.pop(OWNER_ATTRIBUTE, None)
         inserted.pop(FORMER_OWNER_ATTRIBUTE, None)
-        if inserted.pop(RECYCLE_BIN_ATTRIBUTE, None):
+        if values := inserted.pop(RECYCLE_BIN_ATTRIBUTE, None):
             yield from self._deletion(obj, row, delayed=False)
+            yield from against_recycling(self._bed, obj, values)
         if OWNER_ATTRIBUTE in sent["removeAttributes"]:
             yield from self._held(obj, row)
             return
@@ -437,6 +453,7 @@ class Rights:
             waited = self._bed.clock.now() - datetime.datetime.fromisoformat(since)
             if waited.total_seconds() < self._bed.operator.settings.deletion_delay_seconds:
                 yield "the deletion delay is not over"
+            yield from against_final_deletion(self._bed, obj)
         policy = obj["spec"].get("deletionPolicy")
         found = owner_attr(row)
         origin = (

@@ -152,7 +152,9 @@ def _unrest(bed, plan):
     bed.work(UNSEEN_SECONDS if unseen else SETTLE_SECONDS, pace=QUIET_PACE)
     bed.clear_logs()
     bed.work(QUIET_SECONDS, pace=QUIET_PACE)
-    writes = [*bed.mutations(), *(f"{m} {p}" for m, p in bed.api_writes())]
+    # A dry run stores nothing. A waiting deletion sends one to learn if its namespace is deleted.
+    calls = [each.call for each in bed.api_transport.calls if "dryRun" not in each.call.query]
+    writes = [*bed.mutations(), *(f"{c.method} {c.path}" for c in calls if c.method != "GET")]
     unrest = [f"written for no reason: {write}" for write in writes]
     # The tolerated effects of a delayed write to lldap may reach the status only at a resync.
     if any(map(_lands_late_in_lldap, plan.faults)):

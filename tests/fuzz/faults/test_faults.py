@@ -15,15 +15,18 @@ ROOT = Path(__file__).parents[3]
 # The sample takes every 499th plan. Fault types repeat in a fixed order, so a step that is not a
 # prime could skip some types every time.
 EVERY = 499
+# Each case takes every 33rd workload. A workload's copy with the shipped defaults follows it in the
+# sorted names, so an even step could take only copies, or none.
+WORKLOAD_STEP = 33
 
 
 @pytest.mark.slow
 @pytest.mark.timeout(1500)
-@pytest.mark.parametrize("first", [0, 4, 8, 12], ids="first-{}".format)
+@pytest.mark.parametrize("first", [0, 8, 16, 24], ids="first-{}".format)
 @pytest.mark.sampled(every=4, ci=4)
 def test_sampled_fault_plans_reach_same_end_state_as_runs_without_faults(first):
     command = [sys.executable, "-m", "tests.fuzz.faults", "--every", str(EVERY), "--jobs", "1"]
-    command += ["--workloads", *sorted(REGISTRY)[first::16]]
+    command += ["--workloads", *sorted(REGISTRY)[first::WORKLOAD_STEP]]
     ran = subprocess.run(
         command, check=False, cwd=ROOT, capture_output=True, text=True, timeout=1490
     )
@@ -86,3 +89,33 @@ def test_harness_reports_operator_that_skips_required_step(monkeypatch, left_out
     prepared = Prepared(workload)
     monkeypatch.setattr(f"controller.reconcilers.{left_out}", lambda *_: None)
     assert said in prepared.play(Plan(workload), expected=None).report()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("constant", "value", "workload", "said"),
+    [
+        ("shrinking.SMALLEST_SHARE", 0.3, "three-of-twelve-deleted-and-applied-again", "is part"),
+        ("shrinking.SMALLEST_SHARE", 0.2, "three-of-thirteen-deleted-for-good", "is not part"),
+        ("recentdeletions.QUIET_SECONDS", 0.0, "lone-leaver-deleted-for-good", "may follow"),
+    ],
+)
+@pytest.mark.sampled(every=3, ci=3)
+def test_harness_reports_operator_with_another_rule_for_mass_deletions(
+    monkeypatch, constant, value, workload, said
+):
+    prepared = Prepared(workload)
+    monkeypatch.setattr(f"controller.reconcilers.recyclebin.{constant}", value)
+    assert said in prepared.play(Plan(workload), expected=None).report()
+
+
+@pytest.mark.slow
+@pytest.mark.xfail(
+    reason="The operator counts only the deletions that its watches have delivered.",
+    strict=True,
+    raises=AssertionError,
+)
+def test_mass_deletion_is_recycled_when_the_watch_of_one_kind_lags():
+    lag = Fault("event lldapgroups MODIFIED team-a/club#1", "hold", seconds=10.0)
+    outcome = run(Plan("three-of-twelve-deleted-and-applied-again", (lag,)))
+    assert outcome.good, outcome.report()

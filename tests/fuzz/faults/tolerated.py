@@ -9,6 +9,7 @@ does not wait for an unresponsive lldap.
 import re
 
 from tests.fuzz.faults.endstate import differences
+from tests.fuzz.faults.workload import SHIPPED_SUFFIX
 
 _STALE_MARK = (
     r"lldap (user|group) .*: attributes: kubernetes-owner: .* instead of None",
@@ -89,9 +90,10 @@ def not_tolerated(plan, expected, found, group_names):
 
     `group_names` maps the ids of lldap's groups to their names.
     """
-    excuses = [*_UNSEEN.get(plan.workload, ()), *(e for f in plan.faults for e in _excused(f))]
+    workload = plan.workload.removesuffix(SHIPPED_SUFFIX)
+    excuses = [*_UNSEEN.get(workload, ()), *(e for f in plan.faults for e in _excused(f))]
     for fault in (each for each in plan.faults if each.do in LATE):
-        excuses += _REVOKED_LATE.get((plan.workload, fault.at), ())
+        excuses += _REVOKED_LATE.get((workload, fault.at), ())
         if pair := re.fullmatch(r"lldap addUserToGroup (\S+) (\d+)#\d+", fault.at):
             group = group_names.get(int(pair[2]))
             excuses += map(re.escape, _one_member_more(expected, pair[1].lower(), group))

@@ -5,6 +5,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from tests.fuzz.faults.bed import FaultBed
+from tests.support.bed import SHIPPED
 
 Play = Callable[[FaultBed], Iterator[None]]
 
@@ -28,6 +29,7 @@ class Workload:
 
 
 REGISTRY = {}
+SHIPPED_SUFFIX = "-with-defaults"
 
 
 def workload(*, each=(), rests=True, **options):
@@ -36,6 +38,10 @@ def workload(*, each=(), rests=True, **options):
     The workload is named after the function, with hyphens for underscores. With `each`, one
     workload is registered for each value, which is passed as the second argument and appended to
     the name. `options` are passed to FaultBed.
+
+    Each workload is registered a second time, with SHIPPED_SUFFIX. That copy has the shipped
+    defaults instead of the bed's, except where `options` name a value. There is no copy if
+    `options` already name all those settings.
     """
 
     def register(play):
@@ -44,6 +50,9 @@ def workload(*, each=(), rests=True, **options):
         for name, one in (plays or {stem: play}).items():
             assert name not in REGISTRY, name
             REGISTRY[name] = Workload(name, one, options, rests)
+            if not SHIPPED.keys() <= options.keys():
+                copy = name + SHIPPED_SUFFIX
+                REGISTRY[copy] = Workload(copy, one, SHIPPED | options, rests)
         return play
 
     return register

@@ -114,6 +114,7 @@ def user_becomes_privileged(bed):
     bed.user("alice", firstName="Mallory")
     yield
     bed.delete(USER, "alice")
+    bed.expect("alice", groups=["lldap_admin"])
 
 
 @workload()

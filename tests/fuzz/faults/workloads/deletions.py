@@ -1,5 +1,6 @@
 """Workloads that delete objects under each deletion policy, or delete CRDs and namespaces."""
 
+from tests.fuzz.faults.bed import GONE_SECONDS
 from tests.fuzz.faults.workload import workload
 from tests.fuzz.faults.workloads.users import foreign
 
@@ -139,3 +140,24 @@ def tenants_namespace_deleted(bed):
     bed.user("bob", "team-b")
     yield
     bed.admin.delete("/api/v1/namespaces/team-a")
+
+
+@workload(each=("demoted", "retained"))
+def protected_user_deleted_and(bed, remedy):
+    """Delete the LldapUser of an admin who was made in lldap, and end the wait as it advises."""
+    bed.group("staff")
+    bed.user("alice", groups=["staff"])
+    bed.settle()
+    bed.directory.add("alice", "lldap_admin")
+    bed.work(700)
+    yield
+    bed.delete(USER, "alice")
+    bed.work(GONE_SECONDS, until=lambda: not bed.directory.members("staff"))
+    yield
+    if remedy == "demoted":
+        with bed.safety.disturbed():
+            bed.directory.remove("alice", "lldap_admin")
+        bed.expect("alice", groups=None)
+    else:
+        bed.merge(USER, "alice", {"spec": {"deletionPolicy": "Retain"}})
+        bed.expect("alice", groups=["lldap_admin", "staff"])
