@@ -34,6 +34,7 @@ DECISIONS = (
     "controller/reconcilers/recyclebin/decision.py",
     "controller/reconcilers/recyclebin/massdeletion.py",
     "controller/reconcilers/recyclebin/memberships.py",
+    "controller/reconcilers/recyclebin/shrinking.py",
 )
 DECISION_TESTS = (
     "tests/acceptance",
