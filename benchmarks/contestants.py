@@ -157,6 +157,8 @@ Start = Callable[[BenchmarkBed, str, str], Process]
 IMAGE = {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1:glibc.malloc.mmap_threshold=131072"}
 """The environment variables of the operator's image that affect speed."""
 
+NO_RATE_LIMIT = "--lldap-max-deletions-per-minute=0"
+
 _NOTHING: Mapping[str, str] = MappingProxyType({})
 _SERIES = re.compile(r"^(\w+)(\{[^}]*\})? (\S+)$", re.MULTILINE)
 
@@ -165,6 +167,19 @@ def operator(
     bed: BenchmarkBed, namespace: str, _work: str, options: Sequence[str] = (), tree: Path = ROOT
 ) -> Process:
     """Start the operator without leader election, a deletion rate limit or the recycle bin."""
+    faster = [
+        "--lldap-allow-unmanaged-references=true",
+        NO_RATE_LIMIT,
+        "--lldap-recycle-bin-seconds=0",
+        f"--workers={THREADS}",
+    ]
+    return shipped_operator(bed, namespace, [*faster, *options], tree)
+
+
+def shipped_operator(
+    bed: BenchmarkBed, namespace: str, options: Sequence[str] = (), tree: Path = ROOT
+) -> Process:
+    """Start the operator with its default behaviour, but without leader election."""
     command = [
         sys.executable,
         "-P",  # The packages come from `tree`.
@@ -175,13 +190,8 @@ def operator(
         "--health-address=0",
         "--pod-namespace=lldap-operator",
         f"--watch-namespaces={namespace},lldap-operator",
-        "--lldap-adoption=IfUnprivileged",  # Some scenarios create their accounts beforehand.
-        "--lldap-allow-unmanaged-references=true",
-        "--lldap-max-deletions-per-minute=0",
-        "--lldap-recycle-bin-seconds=0",
         f"--lldap-cluster-id={CLUSTER}",
         "--leader-elect=false",
-        f"--workers={THREADS}",
         *options,
     ]
     environment = {"LLDAP_ADMIN_PASSWORD": bed.password, "PYTHONPATH": str(tree), **IMAGE}

@@ -16,6 +16,7 @@ from tests.support.pictures import picture
 SCENARIO = "photos of 2 MB"
 PHOTO_BYTES = 2_000_000
 PATIENCE = 900.0
+_ADOPTING = ("--lldap-adoption=IfUnprivileged",)
 
 
 def photos(bed: BenchmarkBed, size: int, *, commands: bool) -> Iterator[Run]:
@@ -55,7 +56,10 @@ def _adopt(made: Settled) -> dict[str, float]:
     users = objects.users(made.names)
     users[0]["spec"]["attributes"] = [{"name": "avatar", "value": [picture()]}]
     made.bed.create(made.namespace, users)
-    with made.watch() as seen, contestants.operator(made.bed, made.namespace, "users") as process:
+    with (
+        made.watch() as seen,
+        contestants.operator(made.bed, made.namespace, "users", _ADOPTING) as process,
+    ):
         seen.wait(PATIENCE)
         values = _usage(process)
     with made.bed.directory() as lldap:

@@ -7,6 +7,7 @@ from functools import partial
 from benchmarks import (
     access,
     calls,
+    deletions,
     growth,
     guest,
     isolation,
@@ -149,6 +150,14 @@ def _memory(count: int) -> list[Contest]:
     return [Contest({memory.SCENARIO: memory.run}, 9 * count)]
 
 
+def _deletions(count: int) -> list[Contest]:
+    many = max(4, count * 3 // 10)
+    return [
+        Contest({deletions.LONE: deletions.lone}, 1),
+        *(Contest({each: partial(deletions.batch, each)}, many) for each in deletions.BATCHES),
+    ]
+
+
 def _costs(count: int) -> list[Contest]:
     return [
         _contest(throughput.NEW_USERS, count, 3, "operator", release.NAME, "kopf"),
@@ -197,6 +206,7 @@ PLANS: dict[str, Callable[[int], list[Contest]]] = {
     "polling": _polling,
     "costs": _costs,
     "memory": _memory,
+    "deletions": _deletions,
     "quick": partial(_everything, factors=(1,), repetitions=4),
     "full": partial(_everything, factors=(1, 10, 50), repetitions=1),
 }

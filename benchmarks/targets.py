@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from benchmarks import (
     access,
     calls,
+    deletions,
     growth,
     guest,
     leavers,
@@ -254,7 +255,15 @@ MOVES = tuple(
     Target(each, f"{moves.LONGEST}, against twice {release.V0_11} or 2 s", _out_against_bound, 1)
     for each in moves.SCENARIOS
 )
-TARGETS = (*LEAVERS, *MOVES, *SMALL_LLDAP, *WAITS, *GUEST, *COSTS, *POLLING, *GROWTH)
+DELETIONS = (
+    Target(deletions.LONE, deletions.SECONDS, _own(deletions.SECONDS), 5),
+    *(
+        Target(each, f"{name}, {_SIZES}", _last_growth(name), 1)
+        for each in deletions.BATCHES
+        for name in deletions.COSTS
+    ),
+)
+TARGETS = (*LEAVERS, *MOVES, *SMALL_LLDAP, *WAITS, *GUEST, *COSTS, *POLLING, *GROWTH, *DELETIONS)
 
 
 def evaluate(

@@ -22,6 +22,9 @@ bench-costs: $(BENCH)/.set-up ## compare the cost per user with the last release
 bench-memory: $(BENCH)/.set-up ## measure the peak memory with 9,000 users in three groups each (takes about half an hour); COUNT=100 makes it 900
 	$(BENCH)/bin/python -m benchmarks memory $(if $(COUNT),--count $(COUNT))
 
+bench-deletions: $(BENCH)/.set-up ## measure a lone deletion, and deleting 30 and 300 people (takes a quarter of an hour); COUNT=100 makes it 3 and 30; ONLY=
+	$(BENCH)/bin/python -m benchmarks deletions $(if $(COUNT),--count $(COUNT)) $(if $(ONLY),--only '$(ONLY)')
+
 bench-bootstrap: $(BENCH)/.set-up ## compare with lldap's bootstrap.sh; BOOTSTRAP= and SET_PASSWORD= are paths; COUNT=
 	$(BENCH)/bin/python -m benchmarks.bootstrap --script '$(BOOTSTRAP)' --set-password '$(SET_PASSWORD)' $(if $(COUNT),--count $(COUNT))
 

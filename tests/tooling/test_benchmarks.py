@@ -10,6 +10,7 @@ import pytest
 from benchmarks import __main__ as cli
 from benchmarks import (
     bare,
+    deletions,
     growth,
     guest,
     limits,
@@ -175,6 +176,17 @@ def test_memory_benchmark_shows_that_password_changes_raise_the_peak(monkeypatch
         peaks = {run.contestant: run.values["peak MiB"] for run in memory.run(servers, 5)}
     assert list(peaks) == ["creation", "restart", "password changes"]
     assert peaks["password changes"] > peaks["restart"] > 0
+
+
+@pytest.mark.slow
+@pytest.mark.envtest
+@needs_linux  # The benchmark reads /proc.
+def test_deletion_benchmark_finds_a_mass_deletion_in_the_recycle_bin(monkeypatch):
+    monkeypatch.delenv(LLDAP_URL, raising=False)
+    with bed() as servers:
+        run = next(deletions.batch(deletions.MASS, servers, 30))
+    assert run.size == 3
+    assert min(run.values[deletions.LLDAP_CALLS], run.values[deletions.API_CALLS]) >= 1
 
 
 @pytest.mark.slow
