@@ -4,13 +4,11 @@ The first operator manages pia. The second manages the groups `team` and `wiki`.
 """
 
 import random
-from contextlib import contextmanager
 
 import pytest
 
 from controller.access.grants import Source, parse_record
 from controller.access.overwrites import REMEMBER_SECONDS
-from controller.api import INSTANCE_LABEL
 from controller.api.names import GRANTS_ATTRIBUTE
 from controller.configuration.values import Adoption
 from sandbox.lldap.faults import refuse
@@ -19,48 +17,15 @@ from tests.support.access import groups_of
 from tests.support.accounts import without_dates
 from tests.support.bed import Bed
 from tests.support.directory import Directory
+from tests.support.twooperators import POLL, OtherInstance, overtaken, wait
 
-POLL = 20
 WEEK = 7 * 86_400.0
 VERIFIED = ("True", "Verified")
-
-
-class OtherInstance(beds.SecondOperatorBed):
-    """A second operator in the same cluster, whose objects get its instance label."""
-
-    home = "team-b"
-
-    def __init__(self, first, **settings):
-        super().__init__(first, "second", instance="second", **settings)
-
-    def apply(self, kind, name, spec, namespace="", **metadata):
-        labels = {INSTANCE_LABEL: "second"}
-        return super().apply(kind, name, spec, namespace, labels=labels, **metadata)
 
 
 def other_cluster(first, **settings):
     """Return a second operator that has the same instance name as the first."""
     return beds.SecondOperatorBed(first, "second", api=Bed(seed=2), cluster="cluster-2", **settings)
-
-
-@contextmanager
-def overtaken(slow, fast):
-    """Hold the next `updateUser` of the operator `slow` until the operator `fast` is idle.
-
-    Make the edits in the `with` block. The result is a list of the held requests.
-    """
-    held = []
-
-    def hook(call, forward):
-        if call.caller == slow.caller and call.operation == "updateUser" and not held:
-            held.append(call)
-            fast.settle()
-        return forward(call)
-
-    yield held
-    slow.lldap.hooks.append(hook)
-    slow.settle()
-    slow.lldap.hooks.remove(hook)
 
 
 def start(second=OtherInstance, one=None, **settings):
@@ -76,10 +41,6 @@ def start(second=OtherInstance, one=None, **settings):
     Directory(one).add("pia", "team")
     wait(one, two)
     return one, two
-
-
-def wait(*operators, seconds=POLL):
-    beds.run(seconds, *operators, step=seconds)
 
 
 def grants(bed, group, user="pia"):

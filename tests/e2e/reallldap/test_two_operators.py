@@ -1,9 +1,9 @@
 """Tests two operators that write the same account's record of grants in a real lldap."""
 
-from tests.controller.access.test_overwrites import OtherInstance, overtaken, wait
 from tests.e2e.reallldap.__main__ import real_bed
 from tests.e2e.reallldap.bed import LldapAdmin
 from tests.e2e.reallldap.servers import on_real_servers
+from tests.support.twooperators import OtherInstance, overtaken, wait
 
 REMOVE = "mutation($u: String!, $g: Int!) {removeUserFromGroup(userId: $u, groupId: $g) {ok}}"
 

@@ -110,11 +110,6 @@ def test_harness_reports_operator_with_another_rule_for_mass_deletions(
 
 
 @pytest.mark.slow
-@pytest.mark.xfail(
-    reason="The operator counts only the deletions that its watches have delivered.",
-    strict=True,
-    raises=AssertionError,
-)
 def test_mass_deletion_is_recycled_when_the_watch_of_one_kind_lags():
     lag = Fault("event lldapgroups MODIFIED team-a/club#1", "hold", seconds=10.0)
     outcome = run(Plan("three-of-twelve-deleted-and-applied-again", (lag,)))
