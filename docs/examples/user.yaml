@@ -3,9 +3,6 @@
 #
 #   kubectl apply --server-side -f docs/examples/user.yaml
 #   kubectl -n default wait --for=condition=Ready lldapuser/alice
-#
-# If lldap has an account alice already, and LLDAP_ADOPTION is not Never, the operator adopts that
-# account and replaces its password.
 apiVersion: v1
 kind: Secret
 metadata:

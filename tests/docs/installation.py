@@ -58,7 +58,7 @@ def settings_for(needs):
     own = {"LLDAP_ADMIN_USERNAME": OWN_USER}
     if needs.one_admin:
         return own | ONE_ADMIN | needs.settings
-    readme = {"LLDAP_ADOPTION": SETTINGS["LLDAP_ADOPTION"], "LLDAP_VIRTUAL_GROUP_NAMESPACE": HOME}
+    readme = {"LLDAP_VIRTUAL_GROUP_NAMESPACE": HOME}
     return own | readme | (_safeguards() if needs.safeguards else {}) | needs.settings
 
 

@@ -113,20 +113,38 @@ def test_no_two_examples_declare_the_same_object_account_or_group():
     assert [name for name, count in names.items() if count > 1] == []
 
 
-def test_no_file_has_a_person_or_application_beside_an_object_that_others_need():
+def mixes_account_with_others(text):
+    """Return whether a file has an account's objects beside a shared object or another account."""
+    kinds = re.findall(r"^kind: Lldap(\w+)$", text, re.MULTILINE)
+    accounts = {name.lower() for name in re.findall(r"\buser[nN]ame: ([\w.@-]+)", text)}
+    has_account = bool({"User", "Membership"} & set(kinds))
+    return has_account and (len(accounts) > 1 or bool({"Group", "AttributeSchema"} & set(kinds)))
+
+
+@pytest.mark.parametrize(
+    ("other", "expected"),
+    [
+        ("kind: Secret\nstringData: {password: x}", False),
+        ("kind: LldapMembership\nspec: {userName: Ann, groupName: red}", False),
+        ("kind: LldapMembership\nspec: {userName: bob, groupName: red}", True),
+        ("kind: LldapUser\nspec:\n  username: bob", True),
+        ("kind: LldapGroup\nspec: {displayName: red}", True),
+    ],
+)
+def test_file_is_mixed_if_it_has_an_object_that_is_not_the_accounts_own(other, expected):
+    text = f"kind: LldapUser\nspec:\n  username: ann\n---\n{other}\n"
+    assert mixes_account_with_others(text) is expected
+
+
+def test_no_file_has_an_account_beside_another_account_or_an_object_that_others_need():
     """Readers copy such a file for the next person, and later delete all objects of one copy.
 
     Two files are exempt, because each shows a whole directory instead of one account.
     """
-    texts = {str(path.relative_to(FOLDER)): path.read_text() for path in FOLDER.rglob("*.yaml")}
+    texts = [(str(path.relative_to(FOLDER)), path.read_text()) for path in FOLDER.rglob("*.yaml")]
     for page in (*pages(), ROOT / "README.md"):
-        texts |= {f"{page.name}: {each.file or each.line}": each.text for each in blocks(page)}
-    mixed = {
-        name
-        for name, text in texts.items()
-        if re.search("^kind: Lldap(User|Membership)$", text, re.MULTILINE)
-        and re.search("^kind: Lldap(Group|AttributeSchema)$", text, re.MULTILINE)
-    }
+        texts += [(f"{page.name}: {each.file or each.line}", each.text) for each in blocks(page)]
+    mixed = {name for name, text in texts if mixes_account_with_others(text)}
     assert mixed == {"attributes/attributes.yaml", "validate-and-plan.md: people.yaml"}
 
 

@@ -77,7 +77,7 @@ def test_guide_on_admins_tells_one_admin_which_namespace_to_write():
 def test_safeguards_add_the_recycle_bin_to_the_settings_of_the_readme():
     assert "LLDAP_RECYCLE_BIN_SECONDS" not in settings_for(Needs())
     guarded = settings_for(Needs(safeguards=True))
-    assert (guarded["LLDAP_RECYCLE_BIN_SECONDS"], guarded["LLDAP_ADOPTION"]) == ("7d", "Never")
+    assert guarded["LLDAP_RECYCLE_BIN_SECONDS"] == "7d"
 
 
 @pytest.mark.parametrize(("block", "reason"), [(GENERATING, "Forbidden"), (ADOPTING, "NotAdopted")])

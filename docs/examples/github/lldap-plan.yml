@@ -37,7 +37,7 @@ jobs:
         env:
           # Fill in your URL, the operator's account and your cluster id. When LLDAP_URL is set,
           # `plan` does not read the settings of the running operator. So add your operator's other
-          # settings here too, such as LLDAP_ADOPTION and the safeguards.
+          # settings here too, such as the safeguards.
           LLDAP_URL: https://lldap.example.org
           LLDAP_ADMIN_USERNAME: kubernetes
           LLDAP_CLUSTER_ID: home

@@ -30,14 +30,13 @@ from tests.e2e.cluster.installation import IMAGE, NAME, Installation
 from tests.e2e.cluster.place import Lldap, OwnCluster, wait
 from tests.e2e.cluster.population import PEOPLE, person, user
 from tests.e2e.cluster.reader import Reader
-from tests.support.docpages import DOCS, ROOT, blocks
+from tests.support.docpages import ROOT
 from tests.support.docshell import shows
 
 OPERATOR = "kubernetes"
 NEW_PASSWORD = "the operator's second password"
 OWN = "what the person chose"
 EVERY_WAY = {"password", "token", "refresh token"}
-(LIST_ENABLED,) = (each.text for each in blocks(DOCS / "run/backup.md") if "events" in each.text)
 
 
 class Thief:
@@ -252,12 +251,9 @@ class Drill:
         edit_settings(self._reader.folder, **yaml.safe_load(line))
 
     def _check_lock_out_without_manifest(self):
-        """Check the manual's table of what a rebuild does to a lock-out that no manifest has."""
-        is_enabled = not self._is_for_one_admin
-        self._wait_for("pat", "Verified" if is_enabled else "Disabled")
-        assert bool(self._lldap.login("pat", "password of pat")) == is_enabled
-        if is_enabled:
-            wait(lambda: "lldapuser/pat" in self._reader.type(LIST_ENABLED), "pat is listed")
+        """Check that a lock-out that no manifest has outlasts the rebuild."""
+        self._wait_for("pat", "Disabled")
+        assert not self._lldap.login("pat", "password of pat")
 
     def _restore_older_backup(self, backup):
         self._restore(backup, BackupPage.revert_password)
