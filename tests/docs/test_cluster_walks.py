@@ -58,6 +58,7 @@ FIRST_PASSWORD = (
 )
 DOCTOR = "kubectl -n lldap-operator exec deployment/lldap-operator -- lldap-operator doctor"
 SWITCH, GENERATED_PASSWORDS = "### Switch to Helm", "## Generated passwords"
+REASON = '{.status.conditions[?(@.type=="Ready")].reason}'
 OBJECTS = "kubectl get lldap -A -o jsonpath={..metadata.uid}"
 WHAT_STAYS = "kubectl get -A -o name namespaces,secrets,statefulsets,services"
 WHAT_GOES = "kubectl get -A -o name crds,deployments,roles,clusterroles,validatingadmissionpolicies"
@@ -139,8 +140,7 @@ def lock_out_retained_account_as_the_warning_advises(reader, manifest):
     field = re.search(r"Warning: .* apply the LldapUser again with (.*?)\. ", said)[1]
     manifest.write_text(manifest.read_text().replace(username, f"{username}  {field}\n"))
     run(reader, "kubectl apply --server-side -f dana.yaml")
-    reason = '{.status.conditions[?(@.type=="Ready")].reason}'
-    run(reader, f"kubectl -n people wait lldapuser/dana --for=jsonpath='{reason}'=Disabled")
+    run(reader, f"kubectl -n people wait lldapuser/dana --for=jsonpath='{REASON}'=Disabled")
     assert lldap.login("dana", own_password("dana")) == 401
 
 
@@ -155,13 +155,17 @@ def lock_out_retained_account_as_the_warning_advises(reader, manifest):
 def test_each_installer_installs_the_defaults_on_which_the_index_example_works(reader, start, stop):
     reader.go(INSTALL, stop="## Build the image")
     reader.go(OPTIONS, start=start, stop=stop)
-    shown = "kubectl -n lldap-operator get deployments,configmaps -o jsonpath="
-    assert run(reader, f"{shown}{{..spec.replicas}}/{{..LLDAP_ADOPTION}}") == "2/Never"
+    shown = "kubectl -n lldap-operator get deployments -o jsonpath={..spec.replicas}"
+    assert run(reader, shown) == "2"
 
     reader.go(DOCS / "index.md")
     run(reader, "kubectl -n people wait --for=condition=Ready --timeout=60s lldapuser/finn")
     run(reader, "kubectl -n people wait --for=condition=GroupsReady --timeout=60s lldapuser/finn")
     assert reader.nodes.lldap.login("finn", "replace-this-password") == 200
+
+    log_in(reader.nodes.lldap.lldap).create_user("hana", email="hana@example.org")
+    run(reader, "sed s/finn/hana/ finn.yaml | kubectl apply --server-side -f -")
+    run(reader, f"kubectl -n people wait lldapuser/hana --for=jsonpath='{REASON}'=NotAdopted")
 
 
 def test_safeguards_keep_accounts_after_restriction_upgrade_and_new_address(reader):

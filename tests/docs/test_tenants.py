@@ -1,5 +1,8 @@
 """Tests the Role and the admission policy of the page "Tenants" on a real API server."""
 
+import os
+import subprocess
+
 import pytest
 
 from controller.api import LLDAP_GROUP, LLDAP_MEMBERSHIP, LLDAP_USER
@@ -153,3 +156,19 @@ def test_tenants_role_lets_kubectl_describe_show_a_warning(cluster, api):
     wait_until(
         lambda: event["message"] in cluster.kubectl(*describe, check=False).stdout, "the Warning"
     )
+
+
+def run(cluster, commands):
+    environment = os.environ | {"KUBECONFIG": str(cluster.write_kubeconfig(cluster.admin))}
+    command = ["bash", "-ec", commands]
+    return subprocess.run(command, env=environment, capture_output=True, text=True, check=True)
+
+
+def test_upgrade_page_lists_only_the_holders_of_edit_and_admin(cluster):
+    (command,) = (e.text for e in blocks(DOCS / "run/upgrade.md") if "test_tenants" in e.not_run)
+    bind = ("-n", "team-k", "create", "rolebinding")
+    cluster.kubectl(*bind, "a", "--clusterrole=edit", "--group=writers")
+    cluster.kubectl(*bind, "b", "--clusterrole=view", "--group=readers")
+    cluster.kubectl("create", "clusterrolebinding", "c", "--clusterrole=admin", "--user=boss")
+    holders = [line.split()[-1] for line in run(cluster, command).stdout.splitlines()]
+    assert holders == ["writers", "boss"]
