@@ -2316,7 +2316,7 @@ spec:
     spec:
       containers:
       - name: operator
-        image: lldap-operator:0.12.5
+        image: lldap-operator:0.13.0
         imagePullPolicy: IfNotPresent
         args:
         - run

@@ -198,7 +198,7 @@ class Reason(enum.StrEnum):
     DELETED_IN_LLDAP = (
         "DeletedInLldap",
         TERMINAL,
-        "The account was deleted in lldap while `LLDAP_RECREATE_DELETED_ACCOUNTS` was `false`.",
+        "The account was deleted in lldap, and the operator does not create it again.",
         (
             "To accept the deletion, delete the LldapUser and its manifest. To create the account "
             "again, run the command from the message."
