@@ -94,6 +94,7 @@ class Purge:
         self._say = say
         self._complain = complain or say
         self._has_deleted_user = False
+        self._failure: LldapError | None = None
 
     def run(self, users: Sequence[str], groups: Sequence[str], *, dry_run: bool = False) -> int:
         """Delete the named users and groups, and return the exit code.
@@ -108,6 +109,7 @@ class Purge:
         done: list[bool] = []
         try:
             for label, find in named.items():
+                self._raise_if_lldap_failed()
                 done.append(self._purge(label, find, dry_run=dry_run))
         except (LldapError, CredentialsError) as error:
             left = join_names([*named][len(done) :])
@@ -115,6 +117,10 @@ class Purge:
         if self._has_deleted_user:
             self._complain(_BEFORE_REUSE)
         return 0 if sum(done) == len(named) else FAILED
+
+    def _raise_if_lldap_failed(self) -> None:
+        if self._failure is not None:
+            raise self._failure
 
     def _purge(self, label: str, find: Callable[[], Entry | None], *, dry_run: bool) -> bool:
         """Delete the entry that `find` reads, and return whether nothing of it is left."""
@@ -231,6 +237,7 @@ class Purge:
         """
         target = Target.USER if isinstance(entry, User) else Target.GROUP
         try:
+            self._raise_if_lldap_failed()
             found = self._client.read_directory()
             others = (
                 each
@@ -244,6 +251,8 @@ class Purge:
             if not dry_run:
                 self._client.delete_attribute(target, name)
         except (ApiFailure, LldapError) as error:
+            if isinstance(error, LldapError):
+                self._failure = error
             self._complain(
                 f"attribute {name} is left for you to delete: {explain_probe(error).message}"
             )

@@ -30,11 +30,11 @@ def inherited_lock_out(
 ) -> str:
     """Return the uid of an earlier LldapUser whose spec.disabled still applies, or else "".
 
-    For example, a command sets spec.disabled on the LldapUser bob. If
-    LLDAP_RECREATE_DELETED_ACCOUNTS is false, which is not the default, the password record in lldap
-    names that LldapUser as the cause. The cluster is then rebuilt from a manifest that lacks the
-    field, but bob stays disabled until the new LldapUser sets spec.disabled to false. The password
-    record counts only while the account has the placeholder e-mail address of a lock-out.
+    For example, a command sets spec.disabled on the LldapUser bob. Unless
+    LLDAP_RECREATE_DELETED_ACCOUNTS is true, the password record in lldap names that LldapUser as
+    the cause. The cluster is then rebuilt from a manifest that lacks the field, but bob stays
+    disabled until the new LldapUser sets spec.disabled to false. The password record counts only
+    while the account has the placeholder e-mail address of a lock-out.
 
     status.disabledBy holds a copy of the uid, because a person who is still logged in to lldap can
     remove the password record. A caller that writes to lldap passes `is_signed`, which says whether

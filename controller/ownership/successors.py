@@ -71,9 +71,9 @@ class LiveSuccessors:
         if named := self.find_named_by(owner, entry):
             return named
         if not self._settings.deletion_delay_seconds:
-            # Without a deletion delay, only a successor that was created before the owner was
-            # deleted must be found. The watch delivers events in order, so the informer cache
-            # already has such a successor.
+            # The watch delivers events in order, so the informer cache already has a successor that
+            # was created before the owner was deleted. `RecentDeletions.confirm` finds one that was
+            # created during the short wait of a final deletion.
             return None
         excludes = partial(self._transfers.is_excluded, entry)
         name = name_of(entry)

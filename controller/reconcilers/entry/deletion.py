@@ -35,7 +35,7 @@ from controller.reconcilers.entry.decision import (
     decide_deletion,
 )
 from controller.reconcilers.entry.owners import OwnerWriter
-from controller.reconcilers.recyclebin.recentdeletions import RecentDeletions
+from controller.reconcilers.recyclebin.recentdeletions import QUIET_SECONDS, RecentDeletions
 from controller.reconcilers.recyclebin.recyclebin import RecycleBin
 from controller.telemetry.events import EventReason
 from lldap import Group, Refused, User
@@ -249,10 +249,10 @@ class EntryDeletion:
                 # The informer cache is behind the API server, so it may also be missing an object
                 # that should take the entry over.
                 raise StaleObject
-        self.recent.confirm(resource)
-        seconds, is_mass_deletion = self.recent.judge(resource)
-        if seconds or is_mass_deletion:
-            raise TooEarly(seconds)
+        is_confirmed = self.recent.confirm(resource)
+        _, is_mass_deletion = self.recent.judge(resource)
+        if is_mass_deletion or not is_confirmed:
+            raise TooEarly(0.0 if is_mass_deletion else QUIET_SECONDS)
         self.rate_limiter.pass_or_wait(resource, label, loss)
         unseen = self.live_successors.find(resource, entry, overdue_seconds=-left)
         _raise_if_unseen(resource, entry, unseen)

@@ -40,13 +40,15 @@ from lldap import Mirror
 from lldap.names import email_key
 
 QUIET_SECONDS: Final = 3.0
+RENAME_SECONDS: Final = 10.0
 LONGEST_WAIT_SECONDS: Final = 30.0
-# A count reads all cached objects, so the deletions that are due together share one. This must be
-# shorter than QUIET_SECONDS, so that the shared count already includes each of these deletions.
+# The deletions that are due within this time share one count and one list from the API server. It
+# must be shorter than QUIET_SECONDS, so that the shared result includes each of these deletions.
 _COUNT_SECONDS: Final = 1.0
 _RECHECK_SECONDS: Final = 15.0
 # A finished deletion can count together with one that begins a minute later, and then waits.
 _MEMORY_SECONDS: Final = 2 * WINDOW_SECONDS
+_KINDS: Final = (LLDAP_USER, LLDAP_GROUP)
 
 
 @dataclass(slots=True)
@@ -67,8 +69,12 @@ class _Deletion:
 class _Namespace:
     deletions: dict[str, _Deletion] = field(default_factory=dict)
     """The deletions by the uid of their object."""
+    names: dict[tuple[str, str], str] = field(default_factory=dict)
+    """The metadata.name of these deleted objects, by their kind and their name in lldap."""
     last_seen_at: float = -math.inf
+    renamed_at: float = -math.inf
     counted_at: float = -math.inf
+    listed_at: float = -math.inf
 
 
 class RecentDeletions:
@@ -105,9 +111,18 @@ class RecentDeletions:
     # --- learning of deletions -------------------------------------------------------------
 
     def on_add(self, obj: Object, initial: bool) -> None:
-        """Record the object if it is already Terminating."""
-        del initial
+        """Record the object if it is Terminating, or extend the wait if it renames a deleted one.
+
+        Argo CD prunes all renamed objects first, and can take several seconds to create the new
+        ones. The last of them would otherwise come too late to take its account over.
+        """
         self.on_update(obj, obj)
+        new = Resource(obj)
+        with self._lock:
+            if not initial and (namespace := self._namespaces.get(new.namespace)):
+                old_name = namespace.names.get((new.kind, lldap_name_of(new)), new.name)
+                if old_name != new.name:
+                    namespace.renamed_at = self._clock.monotonic()
 
     def on_update(self, old: Object, new: Object) -> None:
         """Record the object if it is Terminating."""
@@ -172,6 +187,7 @@ class RecentDeletions:
             namespace.last_seen_at = self._clock.monotonic()
             deletion = _Deletion(_lifetime(resource), namespace.last_seen_at)
             namespace.deletions[resource.uid] = deletion
+            namespace.names[resource.kind, deletion.lifetime.lldap_name] = resource.name
         policy = self._ownership.deletion_policy(resource, None)
         deletion.is_retained = policy is DeletionPolicy.RETAIN
         return deletion
@@ -195,7 +211,9 @@ class RecentDeletions:
                 if now < each.seen_at + _MEMORY_SECONDS
                 or any(abs(each.lifetime.deleted - other) <= WINDOW_SECONDS for other in waiting)
             }
-            if not namespace.deletions:
+            kept = [each.lifetime for each in namespace.deletions.values()]
+            namespace.names = {(each.kind, each.lldap_name): each.name for each in kept}
+            if not kept:
                 del self._namespaces[name]
 
     # --- deciding --------------------------------------------------------------------------
@@ -215,38 +233,59 @@ class RecentDeletions:
                 deletion.was_told_otherwise = not deletion.is_mass
             return 0.0, deletion.is_mass
 
-    def confirm(self, resource: Resource) -> None:
-        """Record the deletions that the API server has in the object's namespace.
+    def confirm(self, resource: Resource) -> bool:
+        """Return whether the API server confirms that the informer cache has missed nothing.
 
-        Call this before a final deletion, and then call `judge` again. A namespace also seems quiet
-        if a watch has stalled in the middle of a prune. Errors of the REST client are raised,
-        except Forbidden, because deleting a namespace also deletes the operator's RoleBinding.
-
-        Only one page of each kind is read, so that a deletion costs no more in a large namespace.
+        Call this before a final deletion, because a namespace also seems quiet if a watch has
+        stalled in the middle of a prune or rename. The deletions that the API server has are
+        recorded, so call `judge` again afterwards. Errors of the REST client are raised.
         """
         with self._listing:
             with self._lock:
-                deletion = self._record_locked(resource)
-            if deletion is None or deletion.is_confirmed:
-                return
-            settled_before = self._clock.monotonic() - QUIET_SECONDS
-            listed: list[Object] = []
-            try:
-                for kind in (LLDAP_USER, LLDAP_GROUP):
-                    found = self._kube.iter_objects(kind.kind, resource.namespace)
-                    listed += islice(found, PAGE_SIZE)
-            except StatusError as error:
-                if not is_forbidden(error):
-                    raise
-            with self._lock:
+                if (deletion := self._record_locked(resource)) is None:
+                    return True
                 namespace = self._namespaces[resource.namespace]
-                known = len(namespace.deletions)
-                for obj in listed:
-                    self._record_locked(Resource(obj))
-                if len(namespace.deletions) > known:
-                    namespace.counted_at = -math.inf
-                for each in namespace.deletions.values():
-                    each.is_confirmed |= each.seen_at <= settled_before
+            now = self._clock.monotonic()
+            if not deletion.is_confirmed and now >= namespace.listed_at + _COUNT_SECONDS:
+                listed = self._list(resource.namespace)
+                with self._lock:
+                    self._compare_locked(namespace, listed, now)
+            return deletion.is_confirmed
+
+    def _list(self, namespace: str) -> list[Resource]:
+        """Read one page of each kind, so that a deletion costs no more in a large namespace.
+
+        Forbidden gives no objects, because deleting a namespace also deletes the operator's
+        RoleBinding there, and that must not keep the namespace's accounts.
+        """
+        pages = (islice(self._kube.iter_objects(e.kind, namespace), PAGE_SIZE) for e in _KINDS)
+        try:
+            return [Resource(each) for page in pages for each in page]
+        except StatusError as error:
+            if is_forbidden(error):
+                return []
+            raise
+
+    def _compare_locked(self, namespace: _Namespace, listed: list[Resource], now: float) -> None:
+        """Confirm the deletions whose wait was over at `now`, and which have no unseen successor.
+
+        A listed deletion that was unknown starts the wait again, within the usual limit.
+        """
+        known = len(namespace.deletions)
+        unseen = set()
+        for each in listed:
+            self._record_locked(each)
+            cached = self._cache.get(kind_of(each), each.namespace, each.name)
+            if cached is None and not each.deleting:
+                unseen.add((each.kind, lldap_name_of(each)))
+        wait = QUIET_SECONDS
+        if len(namespace.deletions) > known:
+            wait = LONGEST_WAIT_SECONDS
+            namespace.counted_at = -math.inf
+        namespace.listed_at = self._clock.monotonic()
+        for deletion in namespace.deletions.values():
+            is_awaited = (deletion.lifetime.kind, deletion.lifetime.lldap_name) in unseen
+            deletion.is_confirmed |= deletion.seen_at + wait <= now and not is_awaited
 
     def is_needed_for_count(self, resource: Resource) -> bool:
         """Return whether a retained object must stay Terminating until lldap has its deletion time.
@@ -271,8 +310,11 @@ class RecentDeletions:
             self._queues.set_timer_for_key(resource.kind, resource.key, seconds, PRIORITY_WAITED)
         return is_needed
 
-    def _wait_locked(self, namespace: str, deletion: _Deletion) -> float:
-        quiet_at = self._namespaces[namespace].last_seen_at + QUIET_SECONDS
+    def _wait_locked(self, name: str, deletion: _Deletion) -> float:
+        namespace = self._namespaces[name]
+        quiet_at = namespace.last_seen_at + QUIET_SECONDS
+        if namespace.renamed_at >= deletion.seen_at:
+            quiet_at = max(quiet_at, namespace.renamed_at + RENAME_SECONDS)
         end = min(quiet_at, deletion.seen_at + LONGEST_WAIT_SECONDS)
         return max(0.0, end - self._clock.monotonic())
 
@@ -290,7 +332,7 @@ class RecentDeletions:
         known = [each.lifetime for each in deletions if each.is_mass]
         if not known and len(deletions) < FEWEST_OBJECTS:
             return
-        cached = (each for kind in (LLDAP_USER, LLDAP_GROUP) for each in self._cache.all(kind))
+        cached = (each for kind in _KINDS for each in self._cache.all(kind))
         living = [
             _lifetime(each)
             for each in cached

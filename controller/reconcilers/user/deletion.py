@@ -53,6 +53,7 @@ from controller.reconcilers.membership.writer import (
 )
 from controller.telemetry.events import EventReason, EventRecorder
 from controller.watching.queues import Queues
+from informers import ApiFailure
 from lldap import ConstraintViolation, User
 from lldap.names import group_key
 
@@ -226,7 +227,7 @@ class UserDeletion:
     def _prepare_deletion(self, resource: Resource, user: User, deletion: Deletion) -> None:
         try:
             self.entries.wait_for_turn(resource, deletion)
-        except (ReasonedError, TooEarly):
+        except (ReasonedError, TooEarly, ApiFailure):
             self._apply_last_spec(resource, user, retaining=False)
             raise
         self.logins.lock_outs.finish_waiting(user)

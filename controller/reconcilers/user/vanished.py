@@ -1,6 +1,6 @@
 """Keeps the operator from recreating a person's account that was deleted directly in lldap.
 
-This protection is off by default. LLDAP_RECREATE_DELETED_ACCOUNTS=false switches it on.
+LLDAP_RECREATE_DELETED_ACCOUNTS=true switches this protection off.
 
 The deletion is recorded in a *deletion note*, which is stored in an attribute of the group
 `lldap_admin`. The note therefore still applies if the LldapUser is replaced or the cluster is

@@ -304,6 +304,26 @@ def test_purge_completes_attribute_deletion_after_last_account_with_value_is_pur
     assert "user attribute room" not in Directory(bed).dump()
 
 
+def test_purge_sends_nothing_more_after_the_read_for_an_attribute_has_failed(bed):
+    bed.schema("room", deletionPolicy="Delete")
+    planning.apply(bed, [person(each, attributes=attributes(room=["7"])) for each in PEOPLE])
+    for name in PEOPLE:
+        bed.delete(USER, name)
+    bed.delete("LldapAttributeSchema", "user-room")
+    wait(bed)
+    seen = []
+
+    def fail_after_deletion(call, forward):
+        answer = refuse if "deleteUser" in seen else lambda *_: forward(call)
+        seen.append(call.operation)
+        return answer(call, forward)
+
+    bed.lldap.hooks.append(fail_after_deletion)
+    code, said = command(bed, "purge", "--user", *PEOPLE)
+    assert (code, "attribute room is left for you to delete" in said) == (1, True)
+    assert len(seen) - seen.index("deleteUser") == 2
+
+
 def test_doctor_reports_disabled_user_that_can_still_log_in_while_paused(bed):
     bed.annotate(USER, "ann", PAUSED_ANNOTATION)
     planning.apply(bed, [person("ann", disabled=True)])

@@ -6,7 +6,12 @@ import pytest
 
 from controller.api import DRY_RUN_ANNOTATION, INSTANCE_LABEL
 from controller.ownership.recyclestate import recycle_state
-from controller.reconcilers.recyclebin.recentdeletions import LONGEST_WAIT_SECONDS, QUIET_SECONDS
+from controller.reconcilers.recyclebin.recentdeletions import (
+    LONGEST_WAIT_SECONDS,
+    QUIET_SECONDS,
+    RENAME_SECONDS,
+)
+from informers import UnexpectedAnswer
 from sandbox.lldap.faults import refuse
 from tests.controller.reconcilers.recyclebin.helpers import GROUP, USER, VERIFIED, is_disabled
 from tests.support import manifestfiles, planning
@@ -249,7 +254,7 @@ def test_renamed_objects_keep_their_accounts_and_a_leaver_among_them_is_gone(pru
     for name in names[:3]:
         bed.user(name, object=f"new-{name}")
     delete(bed, [] if prune_first else names)
-    bed.run(5)
+    bed.run(RENAME_SECONDS)
     assert fates(bed, names) == "kkkg"
     assert bed.login("p00", CHOSEN) == 200
     assert bed.ready(USER, "new-p00") == VERIFIED
@@ -301,6 +306,26 @@ def test_wrong_path_is_recycled_if_the_prune_ends_in_the_second_of_the_apply():
     assert fates(bed, names) == "bbbb"
 
 
+def test_renamed_objects_that_arrive_one_by_one_after_the_prune_keep_their_accounts():
+    bed, names = firm(6)
+    uuids = [Directory(bed).uuid(name) for name in names]
+    delete(bed, names)
+    for name in names:
+        bed.user(name, object=f"new-{name}")
+        bed.run(5)
+    assert [Directory(bed).uuid(name) for name in names] == uuids
+    assert "Recycled" not in bed.events.reasons()
+
+
+def test_new_people_do_not_extend_the_wait_of_a_leaver():
+    bed, names = firm(1)
+    delete(bed, names)
+    for number in range(3):
+        bed.user(f"new{number}")
+        bed.run(1)
+    assert fates(bed, names) == "g"
+
+
 def test_copies_in_dry_run_replace_nothing():
     bed, names = firm(6)
     for name in names:
@@ -317,7 +342,7 @@ def test_leaver_is_gone_after_a_rename_whose_new_objects_came_late():
     for name in names[:5]:
         bed.user(name, object=f"new-{name}")
     bed.run(5)
-    delete(bed, names[5:], gap=4)
+    delete(bed, names[5:], gap=QUIET_SECONDS)
     assert fates(bed, names) == "kkkkkg"
 
 
@@ -330,6 +355,11 @@ def with_two_retained():
         bed.user(name, **RETAIN)
     bed.run(1)
     return bed, names
+
+
+def stall(bed, kind, monkeypatch):
+    (reflector,) = bed.operator.informers[kind].reflectors
+    monkeypatch.setattr(reflector, "step", lambda: 1.0)
 
 
 def test_files_applied_again_during_the_wait_do_not_make_the_rest_final():
@@ -346,12 +376,49 @@ def test_deletions_that_a_stalled_watch_has_not_delivered_count(monkeypatch):
     bed, names = firm(2)
     bed.group("staff", **RETAIN)
     bed.run(1)
-    (reflector,) = bed.operator.informers[GROUP].reflectors
-    monkeypatch.setattr(reflector, "step", lambda: 1.0)
+    stall(bed, GROUP, monkeypatch)
     bed.delete(GROUP, "staff")
     delete(bed, names)
     bed.run(10)
     assert fates(bed, names) == "bb"
+
+
+def test_long_prune_behind_a_stalled_watch_keeps_its_first_account(monkeypatch):
+    bed, names = firm(32)
+    delete(bed, names[:1])
+    stall(bed, USER, monkeypatch)
+    delete(bed, names[1:12], gap=1)
+    bed.run(10)
+    monkeypatch.undo()
+    bed.run(5)
+    assert fates(bed, names[:12]) == "b" * 12
+
+
+def test_rename_behind_a_stalled_watch_keeps_its_account(monkeypatch):
+    bed, names = firm(1)
+    uuid = Directory(bed).uuid("p00")
+    delete(bed, names, gap=1)
+    stall(bed, USER, monkeypatch)
+    bed.user("p00", object="renamed")
+    bed.run(40)
+    monkeypatch.undo()
+    bed.run(5)
+    assert (Directory(bed).uuid("p00"), bed.ready(USER, "renamed")) == (uuid, VERIFIED)
+
+
+def test_failing_list_keeps_the_account_but_not_the_access_that_its_last_spec_ends(monkeypatch):
+    def fail(*_):
+        raise UnexpectedAnswer("the response is not a list of objects")
+
+    bed, names = firm(1)
+    monkeypatch.setattr(bed.operator.kube, "iter_objects", fail)
+    delete(bed, names, gap=5)
+    bed.user("p00", disabled=True)
+    bed.run(2)
+    assert is_disabled(bed, "p00")
+    monkeypatch.undo()
+    bed.run(60, step=10)
+    assert fates(bed, names) == "g"
 
 
 def test_final_deletions_that_are_due_together_share_one_list_of_each_kind():
