@@ -1,7 +1,8 @@
 """Runs `make gitops-test`, which tests the GitOps guide with real Argo CD, Flux and lldap.
 
-Each argument is the name of an Argo CD case in cases.py, or `flux`. Flux is tested only if
-KUSTOMIZE_CONTROLLER is the path of its kustomize-controller.
+Each argument is the name of a case in cases.py or pruning.py, which then runs with Argo CD, or
+`flux` for all that runs with Flux. Flux is tested only if KUSTOMIZE_CONTROLLER is the path of its
+kustomize-controller.
 
 Each tool gets its own API server, on which an admin first follows docs/start.md. No Pods run there,
 so the operator is a local process that uses the chart's settings and service account.
@@ -19,12 +20,14 @@ from functools import partial
 from pathlib import Path
 from types import SimpleNamespace
 
+import yaml
+
 from controller.api import KINDS
 from controller.process.clock import SystemClock
 from hack.tools import gomodules
 from hack.tools.argocd import VERSION
 from sandbox.controlplane import ASSETS_VARIABLE
-from tests.e2e.gitops import argocd, flux
+from tests.e2e.gitops import argocd, flux, pruning
 from tests.e2e.gitops.argocd import Application
 from tests.e2e.gitops.cases import CASES, DELAY_SECONDS
 from tests.e2e.gitops.repository import SECONDS
@@ -40,6 +43,7 @@ from tests.support.network import remove_proxy_variables
 NAME = "lldap-operator"
 LLDAP = "0.6.3"
 LOGS = ROOT / "build" / "gitops-test"
+ONE_ADMIN = yaml.safe_load((DEPLOY / "chart/setups/one-admin.yaml").read_text())["settings"]
 
 
 def main(names):
@@ -51,7 +55,7 @@ def main(names):
     manager = gomodules.find("kube-controller-manager", assets)
     if not (manager and KUBECTL and (assets / "kube-apiserver").exists() and LLDAP in VERSIONS):
         return f"needs kubectl, {ASSETS_VARIABLE} (make envtest) and lldap {LLDAP} in LLDAP_SERVERS"
-    cases = {case.__name__: case for case in CASES}
+    cases = {case.__name__: case for case in (*CASES, *pruning.CASES)}
     if unknown := set(names) - {*cases, "flux"}:
         return f"no case {', '.join(sorted(unknown))}; there are flux, {', '.join(cases)}"
     program = os.environ.get(flux.VARIABLE, "")
@@ -94,6 +98,8 @@ def after_the_start_page(assets, manager, stack, tool, new_app):
     say(f"\n{tool}, lldap {LLDAP}, deletion delay {DELAY_SECONDS} s\n")
     say("| case | result | seen |\n|---|---|---|")
     return SimpleNamespace(
+        tool=tool,
+        new_app=new_app,
         folder=folder,
         cluster=cluster,
         url=url,
@@ -109,32 +115,44 @@ def play_flux(new_site, program):
         site = new_site(stack, "Flux", partial(flux.Kustomization, stack))
         flux.start(stack, site.cluster, site.folder, program)
         with site.start("flux"):
-            return [play_in_order(site.admin.steps_with_flux())]
+            passed = [play_in_order(site.admin.steps_with_flux())]
+        return passed + play_with_defaults(site, pruning.CASES)
 
 
 def play_argo_cd(new_site, cases):
     with ExitStack() as stack:
-        site = new_site(stack, f"Argo CD {VERSION}", partial(Application, sample="people"))
+        site = new_site(stack, f"Argo CD {VERSION}", Application)
         cluster, folder = site.cluster, site.folder
         argocd.start(stack, cluster, folder)
         site.admin.type(f"helm uninstall {NAME} -n {NAME}")
         operator = install_the_operator(site.api, folder)
-
-        def play(case):
-            name = case.__name__.replace("_", "-")
-            with cluster.api() as own, closing(RealLldap(site.url, SystemClock())) as lldap:
-                return case(Team(own, lldap, folder / name, site.kubeconfig))
-
         with site.start("argocd"):
             passed = [play_in_order(site.admin.steps_with_argo_cd())]
         # Turn off the guard against mass deletion. The cases run in parallel, so their separate
         # deletions would add up and trigger the guard.
-        stack.enter_context(site.start("cases", LLDAP_MASS_DELETION_THRESHOLD="0"))
-        # Run the cases in parallel, because they mostly wait for the deletion delay to pass.
-        with ThreadPoolExecutor(max_workers=4) as pool:
-            passed += pool.map(lambda case: row(case.__name__, partial(play, case)), cases)
+        with site.start("cases", LLDAP_MASS_DELETION_THRESHOLD="0"):
+            passed += play_in_parallel(site, [case for case in cases if case in CASES])
+        passed += play_with_defaults(site, [case for case in cases if case in pruning.CASES])
         passed.append(row("delete_the_operator", partial(delete_the_operator, cluster, operator)))
     return passed
+
+
+def play_with_defaults(site, cases):
+    """Run the cases with an operator that has none of the `settings` of the setup for one admin."""
+    with site.start(f"defaults-{site.tool.split()[0].lower()}", **dict.fromkeys(ONE_ADMIN)):
+        return play_in_parallel(site, cases, "defaults: ")
+
+
+def play_in_parallel(site, cases, prefix=""):
+    """Run several cases at a time, because they mostly wait. Return whether each one passed."""
+
+    def play(case):
+        folder = site.folder / case.__name__.replace("_", "-")
+        with site.cluster.api() as api, closing(RealLldap(site.url, SystemClock())) as lldap:
+            return case(Team(site.new_app(api, folder), lldap, site.kubeconfig))
+
+    with ThreadPoolExecutor(max_workers=4) as pool:
+        return list(pool.map(lambda case: row(prefix + case.__name__, partial(play, case)), cases))
 
 
 def play_in_order(steps):
@@ -155,6 +173,7 @@ def install_the_operator(api, folder):
 
 @contextmanager
 def running_operator(cluster, api, folder, url, name, **changed):
+    """Run the operator during the block. A variable that is None in `changed` is not set."""
     settings = api.call("GET", f"/api/v1/namespaces/{NAME}/configmaps/{NAME}-config").body["data"]
     here = {
         "KUBECONFIG": str(cluster.write_kubeconfig(cluster.account(NAME, NAME))),
@@ -166,7 +185,10 @@ def running_operator(cluster, api, folder, url, name, **changed):
         "RETRY_SECONDS": "5",
         "CALL_SECONDS": "30",
     }
-    replica = Replica("operator", folder / f"operator-{name}", settings | here | changed)
+    environ = {
+        key: value for key, value in (settings | here | changed).items() if value is not None
+    }
+    replica = Replica("operator", folder / f"operator-{name}", environ)
     replica.log = folder / f"operator-{name}.log"
     try:
         replica.start()

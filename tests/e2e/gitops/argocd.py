@@ -12,7 +12,7 @@ from hack.tools.argocd import PROGRAMS
 from sandbox.controlplane import free_ports
 from tests.e2e.gitops.repository import Repository, wait
 from tests.support.cluster import documents
-from tests.support.envtest import APPLY, MERGE
+from tests.support.envtest import MERGE
 from tests.support.kustomize import DEPLOY
 
 SAMPLES = DEPLOY / "gitops" / "argocd"
@@ -90,19 +90,29 @@ def start(stack, cluster, folder):
 class Application(Repository):
     """A sample Argo CD Application from deploy/gitops, with its own Git repository in `folder`."""
 
-    def __init__(self, api, folder, sample):
+    prunes_first = True
+
+    def __init__(self, api, folder, sample="people"):
         super().__init__(api, folder)
         (self.manifest,) = documents(SAMPLES / f"{sample}.yaml")
         self.manifest["metadata"]["name"] = self.name
+        if sample == "people":
+            self.manifest["spec"]["destination"]["namespace"] = self.name
         self.manifest["spec"]["source"]["repoURL"] = folder.as_uri()
         self._path = f"{APPLICATIONS}/{self.name}"
 
     def refresh(self):
         if not self.api.call("GET", self._path).ok:
-            options = {"content_type": APPLY, "fieldManager": "person", "fieldValidation": "Strict"}
-            answer = self.api.call("PATCH", self._path, self.manifest, **options)
-            assert answer.ok, answer.body
+            self._apply(self._path, self.manifest)
         self._merge({"annotations": {"argocd.argoproj.io/refresh": "normal"}})
+
+    def set_path(self, path):
+        self.manifest["spec"]["source"]["path"] = path
+        self._apply(self._path, self.manifest)
+
+    def allow_empty_folder(self):
+        """Let Argo CD prune all objects, which it refuses by default. Call this before a sync."""
+        self.manifest["spec"]["syncPolicy"]["automated"]["allowEmpty"] = True
 
     def delete_with_its_resources(self):
         self._merge({"finalizers": ["resources-finalizer.argocd.argoproj.io"]})

@@ -5,6 +5,8 @@ import shutil
 import subprocess
 import time
 
+from tests.support.envtest import APPLY
+
 SECONDS = 240.0
 
 
@@ -20,7 +22,8 @@ class Repository:
     """A local Git repository that a GitOps tool syncs.
 
     A subclass provides `refresh`, which notifies Argo CD or Flux of a new commit, and
-    `wait_synced`, which waits until the tool has applied the commit.
+    `wait_synced`, which waits until the tool has applied the commit. Its `prunes_first` says
+    whether the tool deletes a commit's removed objects before it creates the new ones.
     """
 
     def __init__(self, api, folder):
@@ -40,6 +43,11 @@ class Repository:
     def revert(self):
         self._git("revert", "--no-edit", "HEAD")
         self.refresh()
+
+    def _apply(self, path, manifest):
+        options = {"content_type": APPLY, "fieldManager": "person", "fieldValidation": "Strict"}
+        answer = self.api.call("PATCH", path, manifest, **options)
+        assert answer.ok, answer.body
 
     def _git(self, *arguments):
         identity = ("-c", "user.name=test", "-c", "user.email=test@example.org")

@@ -1,16 +1,17 @@
-"""Gives each Argo CD case its own copy of docs/examples/gitops/people, and checks lldap."""
+"""Gives each case its own copy of docs/examples/gitops/people, and checks lldap."""
 
 import re
 import secrets
+import subprocess
 
 import yaml
 
 from controller.api import API_VERSION
 from lldap.opaque import Argon2, Version
-from tests.e2e.gitops.argocd import Application
 from tests.e2e.gitops.repository import wait
 from tests.e2e.reallldap.bed import LldapAdmin
 from tests.support.docpages import DOCS
+from tests.support.kustomize import KUBECTL
 from tests.support.lldap_session import simple_login
 from tests.support.people import People
 
@@ -19,22 +20,20 @@ GROUPS = "query($u: String!) {user(userId: $u) {groups {displayName}}}"
 
 
 class Team:
-    """The namespace, Git repository and lldap accounts of a single Argo CD case.
+    """The namespace, Git repository and lldap accounts of a single case.
 
     All cases share an lldap server, so usernames and group names in lldap are prefixed with the
     name of the namespace. Methods take the example's names without that prefix, such as alice and
     developers.
     """
 
-    def __init__(self, api, lldap, folder, kubeconfig):
-        self.name = folder.name
-        self.api, self.lldap, self.kubeconfig = api, lldap, kubeconfig
+    def __init__(self, app, lldap, kubeconfig):
+        self.app, self.name = app, app.name
+        self.api, self.lldap, self.kubeconfig = app.api, lldap, kubeconfig
         self.by_hand = LldapAdmin(self)
-        self.objects = People(api, self.name)
-        self.app = Application(api, folder, "people")
-        self.app.manifest["spec"]["destination"]["namespace"] = self.name
+        self.objects = People(self.api, self.name)
         self.app.copy(EXAMPLE / "people", "accounts")
-        self.folder = folder / "accounts"
+        self.folder = app.folder / "accounts"
         (self.folder / "groups/default--lldap-password-manager.yaml").unlink()
         (self.folder / ".gitkeep").touch()
         self._password = secrets.token_hex(12)
@@ -50,6 +49,11 @@ class Team:
 
     def full(self, name):
         return f"{self.name}-{name}"
+
+    def kubectl(self, *arguments):
+        command = [KUBECTL, f"--kubeconfig={self.kubeconfig}", *arguments]
+        environ = {"HOME": str(self.app.folder.parent)}
+        return subprocess.check_output(command, env=environ, text=True)
 
     def read(self, file):
         return yaml.safe_load((self.folder / f"{file}.yaml").read_text())
@@ -73,9 +77,8 @@ class Team:
     def _add(self, kind, name, metadata, spec):
         folder = "users" if kind == "LldapUser" else "groups"
         head = {"apiVersion": API_VERSION, "kind": kind}
-        self.write(
-            f"{folder}/{name}", head | {"metadata": {"name": name} | (metadata or {}), "spec": spec}
-        )
+        metadata = {"name": name, "namespace": self.name} | (metadata or {})
+        self.write(f"{folder}/{name}", head | {"metadata": metadata, "spec": spec})
 
     def remove(self, *files):
         for file in files:
