@@ -43,9 +43,6 @@ class Lifetime(NamedTuple):
         return [(self.kind, field, value) for field, value in found if value]
 
 
-Claimants = Callable[[Lifetime], list[Lifetime]]
-
-
 def find_mass_deletions(
     living: Collection[Lifetime], deleted: Collection[Lifetime], known: Collection[Lifetime]
 ) -> set[Lifetime]:
@@ -55,36 +52,38 @@ def find_mass_deletions(
     minute of such an object continues that mass deletion, unless the object had been applied again
     or replaced by then. Otherwise the end of a prune would be final after a restart.
     """
-    claimants = _index_claims(living)
-    spans = list(_shrinking_spans(*_without_replacements(living, deleted, claimants)))
+    spans = list(_shrinking_spans(*_without_replacements(living, deleted)))
     found = {*known, *_within(spans, deleted)}
+    claimants = _index_claims([*living, *deleted])
     near = []
     for old in found:
-        back = min((each.created for each in claimants(old)), default=math.inf)
+        later = (each.created for each in claimants(old) if each.deleted > old.deleted)
+        back = min(later, default=math.inf)
         near.append((old.deleted - WINDOW_SECONDS, min(old.deleted + WINDOW_SECONDS, back - 1)))
     return found.union(_within(near, deleted))
 
 
-def _index_claims(living: Iterable[Lifetime]) -> Claimants:
-    """Return a function that lists the living objects which share a claim with a deleted one.
+def _index_claims(objects: Iterable[Lifetime]) -> Callable[[Lifetime], list[Lifetime]]:
+    """Return a function that lists those of `objects` which share a claim with a deleted one.
 
     An object in dry-run takes nothing over, so it has no claims here.
     """
     by_claim = defaultdict(list)
-    for each in living:
+    for each in objects:
         for claim in () if each.is_dry_run else each.claims:
             by_claim[claim].append(each)
     return lambda old: [each for claim in old.claims for each in by_claim.get(claim, ())]
 
 
 def _without_replacements(
-    living: Collection[Lifetime], deleted: Collection[Lifetime], claimants: Claimants
+    living: Collection[Lifetime], deleted: Collection[Lifetime]
 ) -> tuple[list[float], list[float]]:
     """Return the sorted times of the creations and deletions that changed the namespace's size.
 
     A deleted object and the object that replaces it count as one object that was always there. A
     file that is applied again replaces nothing, because it shows that the deletion was a mistake.
     """
+    claimants = _index_claims(living)
     replacements: set[Lifetime] = set()
     lost = []
     for old in deleted:

@@ -143,9 +143,13 @@ def test_doctor_reports_deletion_policies_that_do_not_suit_mass_deletion_setting
     )
     (found,) = doctor(bed)
     assert re.search("^note .*: user ann\n.*adopt --add-policies", found)
-    for seconds, harm in (("7d", "memberships of"), ("0", "delete for good")):
+    names = "user ben, user cem, group staff"
+    for seconds, harm in (
+        ("7d", f"memberships of {names}, unless it is undone within 5 minutes"),
+        ("0", f"delete for good {names}"),
+    ):
         (found,) = doctor(bed, LLDAP_MASS_DELETION_THRESHOLD="0", LLDAP_RECYCLE_BIN_SECONDS=seconds)
-        assert re.search(f"^ACTION .*{harm} user ben, user cem, group staff\n", found)
+        assert re.search(f"^ACTION .*{harm}\n", found)
 
 
 def test_doctor_reports_member_kept_only_by_mass_deletion_guard(bed):

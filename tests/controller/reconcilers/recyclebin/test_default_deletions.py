@@ -553,6 +553,17 @@ def test_next_deletion_continues_a_mass_deletion_unless_all_its_files_are_back(a
     assert fates(bed, names[3:4]) == expected
 
 
+def test_restored_person_who_is_deleted_again_within_the_minute_is_gone():
+    bed, names = firm(3)
+    delete(bed, names)
+    bed.run(5)
+    for name in names:
+        bed.user(name)
+    bed.run(5)
+    delete(bed, names[:1], gap=4)
+    assert fates(bed, names) == "gkk"
+
+
 # --- previews ----------------------------------------------------------------------------------
 
 
