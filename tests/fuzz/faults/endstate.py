@@ -128,9 +128,11 @@ class _Meaning:
         recorded = reason_values(attributes.pop(GRANTS_ATTRIBUTE, ()))
         if living := [each for each in recorded if each.split()[2] in self._words]:
             attributes[GRANTS_ATTRIBUTE] = self._grants(living)
-        # Leave out the former owner's uid, which differs from run to run.
+        # Leave out the former owner's uid and the time of its deletion, which differ between runs.
         if note := attributes.get(FORMER_OWNER_ATTRIBUTE):
-            attributes[FORMER_OWNER_ATTRIBUTE] = [each.split(" ")[:4] for each in note]
+            attributes[FORMER_OWNER_ATTRIBUTE] = [
+                each.split(" ")[: 1 if each.startswith("deleted-at ") else 4] for each in note
+            ]
         if not attributes.get(OWNER_ATTRIBUTE, ["invite"])[0].startswith("invite"):
             *rest, uid = attributes[OWNER_ATTRIBUTE][0].split(" ")
             attributes[OWNER_ATTRIBUTE] = [*rest, self._words.get(uid, "uid of nobody")]
