@@ -65,6 +65,8 @@ def life(cluster, account, lldap, tmp_path_factory):
     """
     with lldap.door() as url:
         environ = {"KUBECONFIG": str(cluster.write_kubeconfig(account)), "LLDAP_URL": url}
+        # The run deletes all its objects within a minute, which would be a mass deletion.
+        environ["LLDAP_RECYCLE_BIN_SECONDS"] = "0"
         replica = Replica("life", tmp_path_factory.mktemp("life"), environ)
         with running(replica), people(cluster, "team-a") as team:
             replica.wait_ready()
