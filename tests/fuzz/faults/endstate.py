@@ -11,12 +11,14 @@ from controller.api.names import (
     OPERATOR_ATTRIBUTES,
     OWNER_ATTRIBUTE,
     PASSWORD_ATTRIBUTE,
+    RECYCLE_BIN_ATTRIBUTE,
 )
 from tests.fuzz.faults.stores import SIGNER, key_of, signed_edge
 from tests.fuzz.faults.stores import sealed_account as sealed
 from tests.support.directory import reason_values
 
 _DATES = {"creation_date", "modified_date", "password_modified_date", "uuid"}
+_ID_OR_TIME = re.compile(r"\d+|[0-9a-f-]{36}|[0-9-]{10}T[0-9:]{8}Z")
 
 EndState = dict[str, Any]
 
@@ -133,10 +135,17 @@ class _Meaning:
             attributes[FORMER_OWNER_ATTRIBUTE] = [
                 each.split(" ")[: 1 if each.startswith("deleted-at ") else 4] for each in note
             ]
+        if state := attributes.get(RECYCLE_BIN_ATTRIBUTE):
+            attributes[RECYCLE_BIN_ATTRIBUTE] = sorted(map(self._without_ids_and_times, state))
         if not attributes.get(OWNER_ATTRIBUTE, ["invite"])[0].startswith("invite"):
             *rest, uid = attributes[OWNER_ATTRIBUTE][0].split(" ")
             attributes[OWNER_ATTRIBUTE] = [*rest, self._words.get(uid, "uid of nobody")]
         return {**columns, "attributes": attributes, "links": sorted(map(str, row.links))}
+
+    def _without_ids_and_times(self, value):
+        """Return a value of the recycle-bin attribute without the parts that a fault can shift."""
+        words = (self._words.get(each, each) for each in value.split(" "))
+        return " ".join(each for each in words if not _ID_OR_TIME.fullmatch(each))
 
     def _grants(self, values, _obj=None):
         """Return the grants without group ids, which depend on the order of creation."""
