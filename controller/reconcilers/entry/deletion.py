@@ -221,7 +221,8 @@ class EntryDeletion:
 
         The deletion waits for a successor that is paused or in dry-run, for the deletion delay, for
         the rate limit, and for a successor that is not in the informer cache yet. Before all these,
-        it raises TooEarly while more deletions of the namespace may follow.
+        it raises TooEarly while more deletions of the namespace may follow. It also raises TooEarly
+        until the API server has confirmed that the deletion is not one of many.
         """
         _raise_if_unsettled(deletion)
         entry = deletion.entry

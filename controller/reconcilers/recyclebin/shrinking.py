@@ -5,8 +5,9 @@ namespace shrinks, within a minute, by at least three LldapUsers and LldapGroups
 quarter of them. `massdeletion.py` has the separate rule by which LLDAP_MASS_DELETION_THRESHOLD
 holds deletions.
 
-All times are the API server's timestamps, in seconds. So neither an outage nor a restart of the
-operator changes which deletions count together.
+All times are the API server's timestamps, in seconds. So the result does not depend on when the
+operator gets to reconcile a deletion. An object's *claims* are its name in lldap and its e-mail
+address, by which a renamed or corrected object is matched to the deleted one.
 """
 
 import bisect
