@@ -12,8 +12,8 @@ address, by which a renamed or corrected object is matched to the deleted one.
 
 import bisect
 import math
-from collections import defaultdict
-from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from collections import Counter, defaultdict
+from collections.abc import Callable, Collection, Iterable, Iterator
 from typing import Final, NamedTuple
 
 WINDOW_SECONDS: Final = 60.0
@@ -53,7 +53,7 @@ def find_mass_deletions(
     minute of such an object continues that mass deletion, unless the object had been applied again
     or replaced by then. Otherwise the end of a prune would be final after a restart.
     """
-    spans = list(_shrinking_spans(*_without_replacements(living, deleted)))
+    spans = list(_shrinking_spans(_without_replacements(living, deleted)))
     found = {*known, *_within(spans, deleted)}
     claimants = _index_claims([*living, *deleted])
     near = []
@@ -78,8 +78,8 @@ def _index_claims(objects: Iterable[Lifetime]) -> Callable[[Lifetime], list[Life
 
 def _without_replacements(
     living: Collection[Lifetime], deleted: Collection[Lifetime]
-) -> tuple[list[float], list[float]]:
-    """Return the sorted times of the creations and deletions that changed the namespace's size.
+) -> list[Lifetime]:
+    """Return the objects whose creations and deletions changed the namespace's size.
 
     A deleted object and the object that replaces it count as one object that was always there. A
     file that is applied again replaces nothing, because it shows that the deletion was a mistake.
@@ -92,26 +92,27 @@ def _without_replacements(
         replacements.update(others)
         if not others:
             lost.append(old)
-    created = (-math.inf if each in replacements else each.created for each in (*living, *lost))
-    return sorted(created), sorted(each.deleted for each in lost)
+    kept = (each._replace(created=-math.inf) if each in replacements else each for each in living)
+    return [*kept, *lost]
 
 
-def _shrinking_spans(
-    created: Sequence[float], deleted: Sequence[float]
-) -> Iterator[tuple[float, float]]:
+def _shrinking_spans(objects: Collection[Lifetime]) -> Iterator[tuple[float, float]]:
     """Yield the first and last second of each period in which the namespace shrank by enough.
 
     The order within one second is unknown. An object that was created in the last second of the
-    period makes up for no deletion, because Argo CD may have pruned first.
+    period makes up for no deletion, because Argo CD may have pruned first. Its own deletion in
+    that second does not count either.
     """
+    created = sorted(each.created for each in objects)
+    deleted = sorted(each.deleted for each in objects if each.deleted < math.inf)
+    short_lived = Counter(each.created for each in objects if each.created == each.deleted)
     seconds = sorted(set(deleted))
     for index, first in enumerate(seconds):
         existed = bisect.bisect_right(created, first)
         before = existed - bisect.bisect_left(deleted, first)
         for last in seconds[index : bisect.bisect_right(seconds, first + WINDOW_SECONDS)]:
-            after = max(existed, bisect.bisect_left(created, last)) - bisect.bisect_right(
-                deleted, last
-            )
+            arrived = max(existed, bisect.bisect_left(created, last) + short_lived[last])
+            after = arrived - bisect.bisect_right(deleted, last)
             if before - after >= max(FEWEST_OBJECTS, before * SMALLEST_SHARE):
                 yield first, last
 

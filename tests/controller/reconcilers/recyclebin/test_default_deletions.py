@@ -91,6 +91,19 @@ def test_groups_and_retained_objects_count_but_other_namespaces_do_not():
     assert recycle_state(bed.operator.mirror.group_by_name("staff"))
 
 
+@pytest.mark.parametrize("others", [0, 4])
+def test_objects_that_are_created_and_deleted_within_one_second_do_not_add_up(others):
+    bed, _ = firm(others)
+    names = ["ann", "bob", "cy"]
+    for name in names:
+        bed.user(name)
+        bed.group(f"of-{name}")
+        bed.settle()
+        bed.delete(GROUP, f"of-{name}")
+        delete(bed, [name], gap=4)
+    assert fates(bed, names) == "ggg"
+
+
 def test_objects_of_built_in_groups_do_not_count():
     bed = Bed(**SHIPPED)
     bed.user("ann", "lldap-system")
