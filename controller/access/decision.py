@@ -216,9 +216,9 @@ def _allows(owner: Resource, group: GroupFacts, namespace: str) -> bool:
 
     The operator recreates the LldapGroup of a built-in group, without allowedNamespaces, after a
     prune or a change of LLDAP_VIRTUAL_GROUP_NAMESPACE. That blank object keeps all members if the
-    guard against mass deletion is on. It also keeps the members that the LldapGroup in the earlier
-    namespace allows. Both exceptions end with the first edit of the new object's spec, so that an
-    admin can still revoke a namespace.
+    hold is on. It also keeps the members that the LldapGroup in the earlier namespace allows. Both
+    exceptions end with the first edit of the new object's spec, so that an admin can still revoke a
+    namespace.
     """
     return allows(owner, namespace) or (
         is_blank(owner)

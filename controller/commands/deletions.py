@@ -1,8 +1,8 @@
 """The `deletions` command, which lists the recycle bin and confirms held deletions.
 
-If the guard against mass deletion is on, it holds the deletions when many objects are deleted at
-once. The accounts keep their passwords, and the groups their members, until an administrator
-confirms. An account's hold also ends at its spec.expiresAt.
+If the hold is on, the operator holds the deletions when many objects are deleted at once. The
+accounts keep their passwords, and the groups their members, until an administrator confirms. An
+account's hold also ends at its spec.expiresAt.
 """
 
 import argparse
@@ -31,7 +31,7 @@ from controller.ownership.recyclestate import (
     format_time,
     recycle_state,
 )
-from controller.reconcilers.recyclebin.massdeletion import deleted_near, is_kept_by_hold
+from controller.reconcilers.recyclebin.holdthreshold import deleted_near, is_kept_by_hold
 from informers import ApiFailure, PatchType
 from lldap import Directory, GroupWithMembers, LldapError, User
 from lldap.names import group_key

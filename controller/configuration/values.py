@@ -68,7 +68,7 @@ class Adoption(StrEnum):
 
 
 class MassDeletionScope(StrEnum):
-    """Which deletions the guard against mass deletion counts together."""
+    """Which deletions the hold counts together."""
 
     CLUSTER = "Cluster"
     NAMESPACE = "Namespace"

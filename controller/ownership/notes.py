@@ -58,7 +58,7 @@ def was_last_admin(admins: Group, user: User) -> bool:
     """Return whether a note names the account as the last admin.
 
     The operator writes that note before it removes the last admin from lldap_admin, but only if the
-    guard against mass deletion is on and the account is not disabled.
+    hold is on and the account is not disabled.
     """
     return _LAST_ADMIN + user.uuid in notes_of(admins)
 

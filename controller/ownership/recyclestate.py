@@ -106,7 +106,7 @@ class RecycleState:
     """spec.expiresAt of the deleted object, or None. It applies even while the deletion is held."""
     held: Held | None = None
     is_confirmed: bool = False
-    """Whether this deletion was confirmed after the guard against mass deletion had held it.
+    """Whether this deletion was confirmed after it had been held.
 
     Either an admin confirmed the deletion, or the operator did because spec.expiresAt had passed.
     """

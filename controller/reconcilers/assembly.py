@@ -94,6 +94,7 @@ class Reconcilers:
         )
         return BinSweeper(
             bin=entry.deletion.bin,
+            hold=entry.deletion.hold,
             settings=deps.settings,
             cache=deps.cache,
             directory=deps.directory,

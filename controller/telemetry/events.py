@@ -79,7 +79,7 @@ class EventReason(enum.StrEnum):
     )
     DELETION_HELD = (
         "DeletionHeld",
-        "A mass deletion, or that of the last admin, waits for `kubectl lldap deletions`.",
+        "A deletion is held until you confirm it with `kubectl lldap deletions`.",
         "Warning",
     )
     NO_ADMIN_LEFT = (

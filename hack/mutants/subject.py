@@ -31,10 +31,11 @@ DECISIONS = (
     "controller/login/",
     "controller/ownership/leavers.py",
     "controller/reconcilers/entry/decision.py",
+    "controller/reconcilers/massdeletion/shrinking.py",
+    "controller/reconcilers/massdeletion/wait.py",
     "controller/reconcilers/recyclebin/decision.py",
-    "controller/reconcilers/recyclebin/massdeletion.py",
+    "controller/reconcilers/recyclebin/holdthreshold.py",
     "controller/reconcilers/recyclebin/memberships.py",
-    "controller/reconcilers/recyclebin/shrinking.py",
 )
 DECISION_TESTS = (
     "tests/acceptance",
@@ -48,6 +49,7 @@ DECISION_TESTS = (
     "tests/controller/reconcilers/common/test_lldaps_namespace.py",
     "tests/controller/reconcilers/entry",
     "tests/controller/reconcilers/group",
+    "tests/controller/reconcilers/massdeletion",
     "tests/controller/reconcilers/membership",
     "tests/controller/reconcilers/recyclebin",
     "tests/controller/reconcilers/user",

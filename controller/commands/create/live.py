@@ -118,10 +118,10 @@ class ClusterState:
     def guarded_namespaces(self, group: Resource) -> set[str] | None:
         """Return the namespaces that a built-in group's first spec.allowedNamespaces must include.
 
-        If the guard against mass deletion is on, existing members from other namespaces stay in the
-        group until the LldapGroup that the operator created is first edited. A list that omitted
-        their namespaces would remove those members. Return None if there may be such members but
-        their records of grants cannot be read from lldap.
+        If the hold is on, existing members from other namespaces stay in the group until the
+        LldapGroup that the operator created is first edited. A list that omitted their namespaces
+        would remove those members. Return None if there may be such members but their records of
+        grants cannot be read from lldap.
         """
         if not is_blank(group):
             return set()

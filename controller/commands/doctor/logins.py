@@ -110,8 +110,8 @@ def _check_guarded_members(site: Inventory, findings: DoctorFindings) -> None:
     """Report the members of a built-in group whose LldapGroup has lost spec.allowedNamespaces.
 
     When that LldapGroup is deleted, for example by a GitOps prune, the operator creates it again
-    without the field. If the guard against mass deletion is on, it keeps the members from other
-    namespaces in the group. If that guard is off, this check reports nothing.
+    without the field. If the hold is on, it keeps the members from other namespaces in the group.
+    If the hold is off, this check reports nothing.
     """
     groups = {name_of(each): each for each in site.directory.groups}
     built_in = virtual_groups(site.settings) if site.settings.mass_deletion_threshold else {}
@@ -129,7 +129,7 @@ def _check_guarded_members(site: Inventory, findings: DoctorFindings) -> None:
         if kept:
             findings.attention(
                 f"{each.kind} {each.key}",
-                f"it has lost its allowedNamespaces, so only the guard against mass deletion keeps "
+                f"it has lost its allowedNamespaces, so only the hold keeps "
                 f"{join_names(sorted(kept))} in {group.display_name}",
                 "apply its file again, with "
                 f"`allowedNamespaces: [{', '.join(sorted(set(kept.values())))}]`",

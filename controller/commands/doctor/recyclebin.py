@@ -29,12 +29,12 @@ from controller.ownership.recyclestate import (
     recycled_entries,
 )
 from controller.ownership.status import OwnershipStatus
-from controller.reconcilers.recyclebin.massdeletion import counted_in, is_kept_by_hold
+from controller.reconcilers.recyclebin.holdthreshold import counted_in, is_kept_by_hold
 from lldap import User
 
 _SUBJECT = "recycle bin"
 _GUARDS = (
-    "to hold mass deletions until you confirm them, set LLDAP_MASS_DELETION_THRESHOLD, "
+    "to hold many deletions until you confirm them, set LLDAP_MASS_DELETION_THRESHOLD, "
     "LLDAP_DELETION_DELAY_SECONDS and LLDAP_RECYCLE_BIN_SECONDS: see docs/guides/recycle-bin.md"
 )
 _ONE_PRUNE = datetime.timedelta(days=1)
@@ -114,7 +114,7 @@ def _describe_wait(
     """Return a clause on what postpones the entry's final deletion, or "" if no cause is found.
 
     This function looks for two causes: an object that waits for the entry, and a related deletion
-    that the guard against mass deletion is holding.
+    that are held.
     """
     for each in site.competitors(kind_of(entry), lldap_name_in_bin(entry, state)):
         # An LldapGroup waits for the group in the recycle bin only if it is allowed to restore that
@@ -151,10 +151,10 @@ def _has_lost_password(entry: Entry, state: RecycleState, now: datetime.datetime
 
 
 def check_deletion_policies(site: Inventory, findings: DoctorFindings) -> None:
-    """Check that spec.deletionPolicy of the objects fits the guard against mass deletion.
+    """Check that spec.deletionPolicy of the objects fits the hold.
 
-    If the guard is off, report the accounts and groups that deleting their objects would harm. If
-    the guard is on, report the adopted accounts and groups whose object sets no deletionPolicy,
+    If the hold is off, report the accounts and groups that deleting their objects would harm. If
+    the hold is on, report the adopted accounts and groups whose object sets no deletionPolicy,
     because deleting such an object leaves the entry in lldap.
     """
     settings = site.settings
@@ -171,11 +171,11 @@ def check_deletion_policies(site: Inventory, findings: DoctorFindings) -> None:
                 doomed.append(label_of(entry))
                 risks_adopted |= is_adopted
     if not settings.mass_deletion_threshold:
-        found = "no guard holds a mass deletion"
+        found = "the hold is off"
         if doomed:
             found += f", so a mistaken prune would {_describe_harm(settings, join_names(doomed))}"
-        # `adopt` writes `deletionPolicy: Delete` only while the guard against mass deletion is on.
-        # An adopted entry with that policy suggests that the guard was switched off later, perhaps
+        # `adopt` writes `deletionPolicy: Delete` only while the hold is on.
+        # An adopted entry with that policy suggests that the hold was switched off later, perhaps
         # by accident during an upgrade.
         if risks_adopted:
             fix = f"{_GUARDS}. If an upgrade has dropped the setup for one admin, "
@@ -195,7 +195,7 @@ def check_deletion_policies(site: Inventory, findings: DoctorFindings) -> None:
 
 
 def _describe_harm(settings: Settings, names: str) -> str:
-    """Return a phrase that says what a prune does to these entries if no guard holds it."""
+    """Return a phrase that says what a prune does to these entries if the hold is off."""
     delay = settings.delay_seconds(in_bin=True)
     unless = f", unless it is undone within {duration(delay)}" if delay else ""
     if settings.recycles_mass_deletions:

@@ -104,9 +104,8 @@ def _add_policies(arguments: argparse.Namespace, servers: Servers, report: Repor
     if not path or is_absent(path) or arguments.names or arguments.invite or arguments.namespace:
         why = "needs --output with your folder or file, and takes no NAME, -n or --invite."
         raise mistaken("--add-policies", why)
-    # Without the guard against mass deletion, Retain is the only safe policy to write. But with
-    # Retain, removing a manifest would no longer delete an account that the operator created, so
-    # refuse.
+    # Without the hold, Retain is the only safe policy to write. But with Retain, removing a
+    # manifest would no longer delete an account that the operator created, so refuse.
     if not policies.has_guards(config):
         why = f"{policies.NO_GUARDS}. Install the setup for one admin first."
         raise mistaken("--add-policies", why)

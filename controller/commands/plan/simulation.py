@@ -78,9 +78,9 @@ class Simulation:
         self._cluster = cluster
         self._clock = clock
         # Turn off the deletion delays and the rate limit for deletions, because they affect only
-        # the timing of a change. If the guard against mass deletion is on, keep a delay of one
-        # second, so that the guard counts all deletions before the first account is locked out.
-        # Ignore the configured LDAP object classes, because they do not depend on any manifest.
+        # the timing of a change. If the hold is on, keep a delay of one second, so that the hold
+        # counts all deletions before the first account is locked out. Ignore the configured LDAP
+        # object classes, because they do not depend on any manifest.
         settings = replace(
             sources.settings,
             deletion_delay_seconds=1 if sources.settings.mass_deletion_threshold else 0,

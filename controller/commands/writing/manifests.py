@@ -104,7 +104,7 @@ class Content:
     deletion_policy: DeletionPolicy | None = None
     """The deletionPolicy that the command line requested for all users and groups, if any."""
     has_guards: bool | None = None
-    """Whether the operator's guard against mass deletion is enabled.
+    """Whether the operator's hold is enabled.
 
     With True or False, new manifests for users, groups and attributes state their deletionPolicy
     explicitly, except those for built-in groups. `adopt` sets this field, and so does `disable`

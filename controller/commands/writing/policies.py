@@ -21,9 +21,8 @@ APPLICATION_PREFIX: Final = "svc-"
 POLICY: Final = "deletionPolicy"
 DELETE: Final = DeletionPolicy.DELETE.value
 _RETAIN: Final = DeletionPolicy.RETAIN.value
-# Each of these values is Retain, with a YAML comment that explains why. The guard against mass
-# deletion does not normally hold a single deletion, yet deleting one application, admin, group or
-# attribute can do great harm.
+# Each of these values is Retain, with a YAML comment that explains why. The hold does not normally
+# cover one deletion, yet deleting an application, admin, group or attribute can do great harm.
 RETAIN_APPLICATION: Final = Commented(_RETAIN, "all logins to the application depend on it")
 RETAIN_PRIVILEGED: Final = Commented(_RETAIN, "an admin or an application may depend on it")
 RETAIN_GROUP: Final = Commented(_RETAIN, "Delete would take the group from all its members")
@@ -39,7 +38,7 @@ NEVER_PRUNED: Final = {
     "kustomize.toolkit.fluxcd.io/prune": "disabled",
 }
 
-NO_GUARDS: Final = "the operator is not known to have the recycle bin and to hold mass deletions"
+NO_GUARDS: Final = "the operator is not known to have the recycle bin and the hold"
 ALL_RETAINED: Final = (
     f"All new files say Retain, because {NO_GUARDS}.\n"
     "Deleting one changes nothing in lldap, so disable a person who leaves."
@@ -47,9 +46,9 @@ ALL_RETAINED: Final = (
 
 
 def has_guards(config: Config) -> bool:
-    """Return whether the guard against mass deletion is enabled.
+    """Return whether the hold is enabled.
 
-    A valid configuration with that guard also has the recycle bin and a deletion delay.
+    A valid configuration with the hold also has the recycle bin and a deletion delay.
     """
     return config.lldap_mass_deletion_threshold > 0
 
@@ -57,9 +56,9 @@ def has_guards(config: Config) -> bool:
 def describe_policies(specs: Sequence[Mapping[str, Any]], config: Config) -> Iterator[str]:
     """Yield messages that explain what deleting these manifests would do in lldap.
 
-    The messages assume that the recycle bin and the guard against mass deletion are enabled.
+    The messages assume that the recycle bin and the hold are enabled.
     """
-    when = f"after {duration(config.lldap_deletion_delay_seconds)}; a mass deletion is held"
+    when = f"after {duration(config.lldap_deletion_delay_seconds)}; a deletion of many is held"
     deleted = [each for each in specs if each.get(POLICY) == DELETE]
     if any("username" in each for each in deleted):
         yield f"People get {POLICY}: {DELETE}. Deleting their objects destroys passwords {when}."

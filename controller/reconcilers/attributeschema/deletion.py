@@ -34,7 +34,7 @@ from controller.reconcilers.common.locks import attribute_lock, lock_of
 from controller.reconcilers.common.reading import read_spec
 from controller.reconcilers.common.telemetry import Telemetry, list_names
 from controller.reconcilers.entry.attributes import declares, how_to_keep, lldap_target, shape_of
-from controller.reconcilers.recyclebin.recentdeletions import RecentDeletions
+from controller.reconcilers.massdeletion.recentdeletions import RecentDeletions
 from controller.reconcilers.recyclebin.recyclebin import RecycleBin
 from controller.telemetry.events import EventReason
 from controller.watching.queues import PRIORITY_CHANGED, Queues

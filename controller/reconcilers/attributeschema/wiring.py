@@ -3,7 +3,7 @@
 from controller.reconcilers.attributeschema.deletion import AttributeSchemaDeletion
 from controller.reconcilers.attributeschema.reconciler import AttributeSchemaReconciler
 from controller.reconcilers.common.dependencies import SharedDependencies
-from controller.reconcilers.recyclebin.recentdeletions import RecentDeletions
+from controller.reconcilers.massdeletion.recentdeletions import RecentDeletions
 from controller.reconcilers.recyclebin.recyclebin import RecycleBin
 
 

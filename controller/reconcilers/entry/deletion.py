@@ -22,11 +22,11 @@ from controller.ownership.pending import MadeAccount, PendingStatuses
 from controller.ownership.ratelimiter import DeletionRateLimiter
 from controller.ownership.recyclestate import recycle_state
 from controller.ownership.status import OwnershipStatus
-from controller.ownership.successors import LIST_SECONDS, LiveSuccessors
 from controller.ownership.transfer import SUSPENDED_SECONDS, Transfers, raise_if_successor_suspended
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.locks import entry_locks
 from controller.reconcilers.common.reading import is_repeated_dry_run
+from controller.reconcilers.common.successors import LIST_SECONDS, LiveSuccessors
 from controller.reconcilers.common.telemetry import Telemetry
 from controller.reconcilers.entry.decision import (
     Deletion,
@@ -35,7 +35,9 @@ from controller.reconcilers.entry.decision import (
     decide_deletion,
 )
 from controller.reconcilers.entry.owners import OwnerWriter
-from controller.reconcilers.recyclebin.recentdeletions import QUIET_SECONDS, RecentDeletions
+from controller.reconcilers.massdeletion.recentdeletions import RecentDeletions
+from controller.reconcilers.massdeletion.wait import QUIET_SECONDS
+from controller.reconcilers.recyclebin.hold import Hold
 from controller.reconcilers.recyclebin.recyclebin import RecycleBin
 from controller.telemetry.events import EventReason
 from lldap import Group, Refused, User
@@ -53,6 +55,7 @@ class EntryDeletion:
     directory: LiveDirectory
     owners: OwnerWriter
     bin: RecycleBin
+    hold: Hold
     recent: RecentDeletions
     ownership: Ownership
     transfers: Transfers
@@ -72,10 +75,10 @@ class EntryDeletion:
         return not self.stays_without_successor(resource) or self.is_counted(resource)
 
     def is_counted(self, resource: Resource) -> bool:
-        """Return whether this deletion must be recorded in lldap, to detect a mass deletion."""
+        """Return whether this deletion must be recorded in lldap, to be counted with others."""
         has_entry = OwnershipStatus(resource.recorded).uuid is not None
-        is_guarded = bool(self.settings.mass_deletion_threshold)
-        return has_entry and (is_guarded or self.recent.is_needed_for_count(resource))
+        has_hold = bool(self.settings.mass_deletion_threshold)
+        return has_entry and (has_hold or self.recent.is_needed_for_count(resource))
 
     def wait_until_settled(
         self, resource: Resource, ends_access: Callable[[Entry], bool] = lambda _: False
@@ -335,7 +338,7 @@ class EntryDeletion:
         owner_attr = self.ownership.new_owner_attribute(resource, origin)
         successor = self.live_successors.named_key(resource)
         self.bin.put(resource, entry, owner_attr, successor, self._managed(resource, entry))
-        self.bin.enqueue_deleted_with(resource)
+        self.hold.enqueue_deleted_with(resource)
 
     def _managed(self, resource: Resource, entry: Entry) -> frozenset[str]:
         """Return the fields and attributes that the object has set in the entry with this uuid."""
@@ -350,7 +353,7 @@ class EntryDeletion:
         heir = next(iter(self.transfers.successor_candidates(resource, entry)), None)
         self.owners.disown(resource, entry, invitation, deleted_at(resource), heir)
         self.directory.reread(entry)
-        self.bin.enqueue_deleted_with(resource)
+        self.hold.enqueue_deleted_with(resource)
         note = f"{describe_entry(entry)} stays in lldap, unmanaged"
         self.telemetry.events.normal(resource, EventReason.RETAINED, note)
 

@@ -4,16 +4,17 @@ from dataclasses import dataclass
 
 from controller.access.privileges import privilege_gained
 from controller.ownership.adoption import AdoptionRules
-from controller.ownership.successors import LiveSuccessors
 from controller.ownership.transfer import Transfers
 from controller.reconcilers.common.dependencies import SharedDependencies
+from controller.reconcilers.common.successors import LiveSuccessors
 from controller.reconcilers.entry.attributes import AttributeResolver
 from controller.reconcilers.entry.converge import EntryReconciler
 from controller.reconcilers.entry.deletion import EntryDeletion
 from controller.reconcilers.entry.fields import FieldWriter
 from controller.reconcilers.entry.owners import OwnerWriter
+from controller.reconcilers.massdeletion.recentdeletions import RecentDeletions
 from controller.reconcilers.membership.wiring import AccessDependencies
-from controller.reconcilers.recyclebin.recentdeletions import RecentDeletions
+from controller.reconcilers.recyclebin.hold import Hold
 from controller.reconcilers.recyclebin.recyclebin import RecycleBin
 from controller.reconcilers.recyclebin.restorer import Restorer
 
@@ -95,6 +96,7 @@ def build_entry_dependencies(
         directory=directory,
         owners=owners,
         bin=recycle_bin,
+        hold=Hold(recycle_bin),
         recent=RecentDeletions(
             settings,
             cache=deps.cache,

@@ -4,13 +4,13 @@ Deleting an account destroys its password and uuid, which no manifest can bring 
 bin makes a mistaken deletion reversible, because applying the object again restores the account.
 
 LLDAP_RECYCLE_BIN_SECONDS sends every deletion there. Without that variable, only a mass deletion
-goes there, which `recentdeletions.py` recognises.
+goes there, which the package `massdeletion` recognises.
 
 - An *entry* is an account or group in the recycle bin. Its state is stored in its lldap attribute
   kubernetes-recycle-bin, so the state survives a restart of the operator.
 - During the *deletion delay*, the entry works as before. Then the *lock-out* ends its access. An
   account is disabled, and a group is renamed and loses its members.
-- If the guard against mass deletion is on, a deletion is *held* when many objects were deleted
+- If the hold (`hold.py`) is on, a deletion is *held* when many objects were deleted
   together, or when it affects the last admin. The deletion delay then lasts until an admin confirms
   the deletion, or until the account's spec.expiresAt.
 

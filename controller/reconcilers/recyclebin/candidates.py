@@ -20,7 +20,7 @@ from controller.ownership.recyclestate import (
 )
 from controller.ownership.returning import is_other_person
 from controller.ownership.status import OwnershipStatus
-from controller.ownership.successors import LiveSuccessors
+from controller.reconcilers.common.successors import LiveSuccessors
 from informers import StatusError, StatusKind
 from lldap import Group
 

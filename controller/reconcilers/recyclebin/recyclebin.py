@@ -8,13 +8,10 @@ restores an entry.
 import datetime
 import math
 from dataclasses import dataclass, field, replace
-from itertools import islice
 from typing import NamedTuple
 
-from controller.access.admins import is_last_admin, other_admins
 from controller.access.lockout import is_locked_out
-from controller.access.specs import has_disabled_address
-from controller.api import LLDAP_GROUP, LLDAP_USER, Kind
+from controller.api import LLDAP_USER, Kind
 from controller.api.names import OWNER_ATTRIBUTE, RECYCLE_BIN_ATTRIBUTE
 from controller.api.passwordsecret import password_secret_ref
 from controller.configuration.settings import Settings
@@ -32,7 +29,6 @@ from controller.ownership.recyclestate import (
     RecycleState,
     bin_key,
     deleted_object,
-    deletions_command,
     describe_recycled,
     describe_stay,
     format_time,
@@ -44,11 +40,6 @@ from controller.ownership.returning import real_addresses
 from controller.process.clock import Clock, ClockSteps
 from controller.reconcilers.common.changes import Update
 from controller.reconcilers.common.directory import E, LiveDirectory
-from controller.reconcilers.recyclebin.massdeletion import (
-    deleted_near,
-    describe_mass_deletion,
-    is_among_many,
-)
 from controller.reconcilers.recyclebin.memberships import emptied_groups
 from controller.telemetry.events import EventReason, EventRecorder
 from controller.watching.lockoutkeys import priority_in_bin
@@ -256,103 +247,6 @@ class RecycleBin:
             f"{describe_stay(entry, later)}. {why}. To keep it, apply its object again. To "
             f"delete it now, run {purge_command(entry, state)}",
         )
-
-    # --- the guard against mass deletion -------------------------------------------------------
-
-    def enqueue_deleted_with(self, resource: Resource) -> None:
-        """Enqueue the entries in the recycle bin that this object's deletion may put on hold.
-
-        This deletion may have reached the mass-deletion threshold, or left an admin of any
-        namespace as the last admin. The search stops after twice the threshold for each kind, and
-        entries that are already held are not enqueued.
-        """
-        settings = self.settings
-        if not settings.mass_deletion_threshold or (moment := deleted_at(resource)) is None:
-            return
-        admins = map(self.directory.mirror.user, self._admins())
-        affected: list[Entry] = [each for each in admins if each]
-        for entries in self._by_kind().values():
-            near = deleted_near(settings, entries, moment, resource.namespace)
-            affected += (each for _, each in islice(near, 2 * settings.mass_deletion_threshold))
-        for other in affected:
-            if (state := recycle_state(other)) and not state.held:
-                self.enqueue(other)
-
-    def needs_confirmation(self, entry: Entry, state: RecycleState) -> bool:
-        """Return whether the entry's deletion must be held until an admin confirms it.
-
-        If the guard against mass deletion is on, that applies to a mass deletion and to the last
-        admin. A confirmed deletion is not held again. An entry that is already locked out, disabled
-        or expired is not held either, because its access has ended or is meant to end.
-        """
-        if not self.settings.mass_deletion_threshold or state.is_confirmed or state.is_locked_out:
-            return False
-        if isinstance(entry, User):
-            has_expired = state.expires_at is not None and state.expires_at <= self.clock.now()
-            if has_expired or has_disabled_address(entry):
-                return False
-        return self._is_last_admin(entry) or bool(self._mass_deletion(state))
-
-    def _is_last_admin(self, entry: Entry) -> bool:
-        mirror = self.directory.mirror
-        return isinstance(entry, User) and is_last_admin(mirror, self.settings.own_user, entry.id)
-
-    def _mass_deletion(self, state: RecycleState) -> str:
-        """Describe the mass deletion that this deletion is part of, or return "" without one."""
-        for kind, entries in self._by_kind().items():
-            if is_among_many(self.settings, entries, state):
-                return describe_mass_deletion(self.settings, kind, state.owner_attr.namespace)
-        return ""
-
-    def _by_kind(self) -> dict[str, tuple[Entry, ...]]:
-        mirror = self.directory.mirror
-        return {LLDAP_USER.kind: mirror.users(), LLDAP_GROUP.kind: mirror.groups()}
-
-    def warn_of_hold(self, entry: Entry, state: RecycleState) -> None:
-        """Send a Warning event that says why the deletion is held, and how to end the hold.
-
-        The sweeper repeats this event at each resync. A team cannot confirm a deletion, so the
-        event also says how to end the access with kubectl alone, except for the last admin.
-        """
-        if self._is_last_admin(entry):
-            remedy = ""
-        elif isinstance(entry, User):
-            remedy = "To end its access now, apply the LldapUser again with disabled: true. "
-        else:
-            remedy = "To empty it, apply the LldapGroup again, and later delete it by itself. "
-        self.events.warning(
-            deleted_object(entry, state),
-            EventReason.DELETION_HELD,
-            f"{describe_recycled(entry, state)} "
-            f"{'can still log in' if isinstance(entry, User) else 'keeps its members'}, because "
-            f"its deletion is held: {self._cause_of_hold(entry, state)}. To undo the deletion, "
-            f"apply the object again. {remedy}"
-            f"Otherwise {self.describe_loss(entry, 'when an admin confirms the deletion')}: see "
-            + deletions_command(state),
-        )
-
-    def _cause_of_hold(self, entry: Entry, state: RecycleState) -> str:
-        """Return a clause that says why the entry's deletion is held.
-
-        The cause is not stored, so it is worked out again. It may have passed, because the other
-        objects were applied again or the settings have changed. The hold stays then, since a revert
-        that brings back only some objects of a mistaken prune must not destroy the others.
-        """
-        if self._is_last_admin(entry):
-            return "lldap would have no admin left"
-        if cause := self._mass_deletion(state):
-            return cause
-        past = "it was part of a mass deletion"
-        if entry.id in self._admins():
-            past += " or affected the last admin"
-        return f"{past}, and a hold stays after its cause has passed"
-
-    def _admins(self) -> set[str]:
-        return other_admins(self.directory.mirror, self.settings.own_user)
-
-    def count_held(self) -> int:
-        """Return the number of entries whose deletion is held until an admin confirms it."""
-        return sum(bool(state.held) for state in map(recycle_state, self.entries()) if state)
 
     def forget(self, kind: Kind, entry_id: object) -> None:
         """Drop the in-memory state of an entry that is restored or no longer in the recycle bin."""

@@ -33,14 +33,15 @@ from controller.ownership.recyclestate import (
     lldap_name_in_bin,
     recycle_state,
 )
-from controller.ownership.successors import LIST_SECONDS
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.locks import lock_of
+from controller.reconcilers.common.successors import LIST_SECONDS
 from controller.reconcilers.login.generatedsecrets import GeneratedSecrets
 from controller.reconcilers.recyclebin.candidates import RestoreCandidates
 from controller.reconcilers.recyclebin.decision import BinAction, BinFacts, decide_bin
+from controller.reconcilers.recyclebin.hold import Hold
+from controller.reconcilers.recyclebin.holdthreshold import is_kept_by_hold
 from controller.reconcilers.recyclebin.lockout import BinLockOut
-from controller.reconcilers.recyclebin.massdeletion import is_kept_by_hold
 from controller.reconcilers.recyclebin.recyclebin import RecycleBin
 from controller.telemetry.events import EventReason, EventRecorder
 from controller.watching.queues import LONGEST_TIMER_SECONDS, PRIORITY_CHANGED, Queues
@@ -72,6 +73,7 @@ class BinSweeper:
     """
 
     bin: RecycleBin
+    hold: Hold
     settings: Settings
     cache: Cache
     directory: LiveDirectory
@@ -104,7 +106,7 @@ class BinSweeper:
             return self._forget(kind, entry_id)
         if decide_bin(facts := self._gather(entry, state)) is BinAction.WAIT:
             if facts.is_held:
-                self.bin.warn_of_hold(entry, state)
+                self.hold.warn(entry, state)
             if not facts.is_past_delay:
                 self.bin.set_lock_out_timer(entry, state)
             return _after(facts.seconds_left)
@@ -135,7 +137,7 @@ class BinSweeper:
             is_past_delay=state.is_locked_out,
             seconds_left=seconds,
             is_held=state.held is not None,
-            needs_confirmation=not state.held and self.bin.needs_confirmation(entry, state),
+            needs_confirmation=not state.held and self.hold.needs_confirmation(entry, state),
             gives_access=not self.lock_out.is_complete(entry, state),
             has_leftovers=has_secret or bool(state.attributes_to_delete),
             has_candidate=seconds <= 0

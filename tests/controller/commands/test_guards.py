@@ -1,6 +1,6 @@
 """Tests for how commands report and handle the safeguards of the `one-admin` setup.
 
-The safeguards include the recycle bin, the deletion delay and the guard against mass deletion.
+The safeguards include the recycle bin, the deletion delay and the hold.
 """
 
 import datetime

@@ -436,7 +436,7 @@ READS = [
     Row("people/reset _withdraw password", [reset_too_slowly], last_output,
         "was withdrawn", prints_password()),
 
-    Row("recyclebin/recyclebin warn_of_hold deletions", HELD, event("DeletionHeld"),
+    Row("recyclebin/hold warn deletions", HELD, event("DeletionHeld"),
         "bob can still log in", LISTS_HELD),
     Row("doctor/recyclebin check_recycle_bin deletions", HELD, doctor,
         "held deletions", LISTS_HELD),

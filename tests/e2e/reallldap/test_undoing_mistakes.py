@@ -175,7 +175,7 @@ def test_accounts_survive_reinstall_after_operator_namespace_and_hash_key_are_de
 
 
 def test_plan_event_and_doctor_warn_when_last_admin_is_disabled(site):
-    """The guard against mass deletion does not cover `disabled`, so only warnings can help.
+    """The hold does not cover `disabled`, so only warnings can help.
 
     This mistake is likely if Authelia used to bind as `admin`, because docs/start.md says to
     disable Authelia's former account.

@@ -97,7 +97,7 @@ def test_harness_reports_operator_that_skips_required_step(monkeypatch, left_out
     [
         ("shrinking.SMALLEST_SHARE", 0.3, "three-of-twelve-deleted-and-applied-again", "is part"),
         ("shrinking.SMALLEST_SHARE", 0.2, "three-of-thirteen-deleted-for-good", "is not part"),
-        ("recentdeletions.QUIET_SECONDS", 0.0, "lone-leaver-deleted-for-good", "may follow"),
+        ("wait.QUIET_SECONDS", 0.0, "lone-leaver-deleted-for-good", "may follow"),
     ],
 )
 @pytest.mark.sampled(every=3, ci=3)
@@ -105,7 +105,7 @@ def test_harness_reports_operator_with_another_rule_for_mass_deletions(
     monkeypatch, constant, value, workload, said
 ):
     prepared = Prepared(workload)
-    monkeypatch.setattr(f"controller.reconcilers.recyclebin.{constant}", value)
+    monkeypatch.setattr(f"controller.reconcilers.massdeletion.{constant}", value)
     assert said in prepared.play(Plan(workload), expected=None).report()
 
 

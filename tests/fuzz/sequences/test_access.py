@@ -126,7 +126,7 @@ def test_fuzzer_reports_short_failing_sequence_when_operator_never_removes_membe
     ("target", "value", "name", "said"),
     [
         (
-            "recyclebin.shrinking.FEWEST_OBJECTS",
+            "massdeletion.shrinking.FEWEST_OBJECTS",
             4,
             "a mass deletion with a retained object is restored with its uuids and its members",
             "missing: ann exists",

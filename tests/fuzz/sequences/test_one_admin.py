@@ -208,7 +208,7 @@ class Day:
         """Delete all objects, and then apply the files again.
 
         The files may come back after the deletion delay only if there are enough accounts to
-        trigger the guard against mass deletion.
+        trigger the hold.
         """
         with self.applying_git_afterwards():
             accounts = [each for each in (*PEOPLE, "app") if each in self.files]

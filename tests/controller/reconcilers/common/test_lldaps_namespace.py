@@ -70,7 +70,7 @@ def test_already_deleted_retained_user_does_not_block_namespace_deletion_during_
 
 @pytest.mark.parametrize("restarts", [False, True], ids=["", "after a restart"])
 def test_mass_deletion_guard_holds_users_pruned_while_lldap_is_down(bed, restarts):
-    """The mass deletion guard reaches its threshold of three only if it counts svc-authelia."""
+    """The hold reaches its threshold of three only if it counts svc-authelia."""
     homes = {"alice": "team-a", "bob": "team-a", "svc-authelia": "team-b"}
     bed.user("alice", passwordPolicy="GenerateOnce", deletionPolicy="Retain")
     bed.user("bob", passwordPolicy="GenerateOnce", deletionPolicy="Delete")

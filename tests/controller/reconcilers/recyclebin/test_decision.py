@@ -1,4 +1,4 @@
-"""Tests the decision functions of the recycle bin and of the guard against mass deletion."""
+"""Tests the decision functions of the recycle bin and of the hold."""
 
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
@@ -11,10 +11,10 @@ from controller.configuration.settings import Settings
 from controller.ownership.ownerattribute import OwnerAttribute, OwnerOrigin
 from controller.ownership.recyclestate import Held, RecycleState, Remembered, recycle_state
 from controller.reconcilers.recyclebin.decision import BinAction, BinFacts, decide_bin
-from controller.reconcilers.recyclebin.massdeletion import (
+from controller.reconcilers.recyclebin.holdthreshold import (
     deleted_near,
-    is_among_many,
     is_kept_by_hold,
+    reaches_threshold,
 )
 from controller.reconcilers.recyclebin.memberships import plan_return
 from lldap import Group
@@ -45,7 +45,7 @@ STEPS = {
         (BinFacts(has_candidate=True), BinAction.WAIT_FOR_CANDIDATE),
     "a lock-out that has begun waits for no object":
         (BinFacts(is_past_delay=True, has_candidate=True, seconds_left=9), BinAction.LOCK_OUT),
-    "a mass deletion is held, even when it is due":
+    "a deletion at the threshold is held, even when it is due":
         (BinFacts(needs_confirmation=True), BinAction.HOLD),
     "a held deletion waits":
         (BinFacts(needs_confirmation=True, is_held=True, seconds_left=0.5), BinAction.WAIT),
@@ -95,7 +95,7 @@ def deleted(seconds, cluster="here", **more):
 def test_mass_deletion_is_detected_when_threshold_is_reached_within_deletion_delay(
     seconds, is_many
 ):
-    assert is_among_many(RULES, map(deleted, seconds), recycle_state(deleted(0))) is is_many
+    assert reaches_threshold(RULES, map(deleted, seconds), recycle_state(deleted(0))) is is_many
 
 
 def test_deleted_near_excludes_old_confirmed_and_other_cluster_deletions():

@@ -86,7 +86,7 @@ PLOTS = {
     "delete_protected": 3,
 }
 ROUNDS = 8
-# The guard against mass deletion needs these settings.
+# The hold needs these settings.
 _GUARD_NEEDS = {"deletion_delay": 30, "recycle_bin": True}
 _NOT_WITH_SHIPPED = ("adoption", "recycle_bin", "mass_deletion_scope")
 

@@ -1,4 +1,4 @@
-"""Checks which deletions the guard against mass deletion holds, for either scope.
+"""Checks which deletions the hold keeps, for either scope.
 
 At the end of each round, the player confirms all held deletions. The rest of the model therefore
 need not know about holds.

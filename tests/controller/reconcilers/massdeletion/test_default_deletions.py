@@ -6,7 +6,7 @@ import pytest
 
 from controller.api import DRY_RUN_ANNOTATION, INSTANCE_LABEL
 from controller.ownership.recyclestate import recycle_state
-from controller.reconcilers.recyclebin.recentdeletions import (
+from controller.reconcilers.massdeletion.wait import (
     LONGEST_WAIT_SECONDS,
     QUIET_SECONDS,
     RENAME_SECONDS,

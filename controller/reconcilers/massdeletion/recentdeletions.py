@@ -1,9 +1,5 @@
 """Remembers each namespace's recent deletions, so that a mass deletion can be recognised.
 
-A prune reaches the operator one object at a time, and its first deletion looks like that of a
-leaver. So a deletion first waits until its namespace has been quiet for a moment. `shrinking.py`
-then decides whether the deletion is one of many.
-
 Every replica learns of deletions from its informers. A new process also finds the objects that are
 still Terminating, and the times that lldap stores on retained entries and in the recycle bin. Only
 deletions that are already final leave no trace.
@@ -28,20 +24,23 @@ from controller.ownership.formerowner import noted_owner, retained_at
 from controller.ownership.ownership import Ownership
 from controller.ownership.recyclestate import lldap_name_in_bin, recycle_state
 from controller.process.clock import Clock
-from controller.reconcilers.recyclebin.shrinking import (
+from controller.reconcilers.common.locks import KeyedLocks
+from controller.reconcilers.massdeletion.shrinking import (
     FEWEST_OBJECTS,
     WINDOW_SECONDS,
     Lifetime,
     find_mass_deletions,
+)
+from controller.reconcilers.massdeletion.wait import (
+    LONGEST_WAIT_SECONDS,
+    QUIET_SECONDS,
+    end_of_wait,
 )
 from controller.watching.queues import PRIORITY_CHANGED, PRIORITY_WAITED, Queues
 from informers import StatusError
 from lldap import Mirror
 from lldap.names import email_key
 
-QUIET_SECONDS: Final = 3.0
-RENAME_SECONDS: Final = 10.0
-LONGEST_WAIT_SECONDS: Final = 30.0
 # The deletions that are due within this time share one count and one list from the API server. It
 # must be shorter than QUIET_SECONDS, so that the shared result includes each of these deletions.
 _COUNT_SECONDS: Final = 1.0
@@ -100,8 +99,9 @@ class RecentDeletions:
         self._queues = queues
         self._clock = clock
         self._built_in_keys = virtual_groups(settings)
-        # This lock is held during `confirm`, so that deletions which are due together share a list.
-        self._listing = threading.Lock()
+        # A namespace's lock is held during `confirm`, so that its deletions which are due together
+        # share a list, and a slow list delays no other namespace.
+        self._listing = KeyedLocks()
         # This lock guards the fields below, and the objects in them.
         self._lock = threading.Lock()
         self._namespaces: dict[str, _Namespace] = {}
@@ -240,7 +240,7 @@ class RecentDeletions:
         stalled in the middle of a prune or rename. The deletions that the API server has are
         recorded, so call `judge` again afterwards. Errors of the REST client are raised.
         """
-        with self._listing:
+        with self._listing.hold([("namespace", resource.namespace)]):
             with self._lock:
                 if (deletion := self._record_locked(resource)) is None:
                     return True
@@ -312,10 +312,7 @@ class RecentDeletions:
 
     def _wait_locked(self, name: str, deletion: _Deletion) -> float:
         namespace = self._namespaces[name]
-        quiet_at = namespace.last_seen_at + QUIET_SECONDS
-        if namespace.renamed_at >= deletion.seen_at:
-            quiet_at = max(quiet_at, namespace.renamed_at + RENAME_SECONDS)
-        end = min(quiet_at, deletion.seen_at + LONGEST_WAIT_SECONDS)
+        end = end_of_wait(deletion.seen_at, namespace.last_seen_at, namespace.renamed_at)
         return max(0.0, end - self._clock.monotonic())
 
     def _count_locked(self, name: str) -> None:

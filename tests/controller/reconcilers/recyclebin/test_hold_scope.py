@@ -58,7 +58,7 @@ def last_warning(bed, name):
 
 
 @pytest.mark.parametrize("restarts", [False, True], ids=["", "with a restart"])
-def test_mass_deletion_in_one_namespace_does_not_hold_leaver_of_another(bed, restarts):
+def test_prune_in_one_namespace_does_not_hold_leaver_of_another(bed, restarts):
     delete(bed, "ann", "till", "stock")
     if restarts:
         restart(bed, **BY_NAMESPACE)
@@ -93,7 +93,7 @@ def test_retained_accounts_count_only_in_their_own_namespace(bed):
     assert "retained: orders, stock." in said_by(bed, "deletions")
 
 
-def test_mass_deletion_of_groups_holds_only_deletions_of_their_namespace(bed):
+def test_prune_of_groups_holds_only_deletions_of_their_namespace(bed):
     for name in ("red", "green", "blue"):
         bed.group(name, namespace="apps")
     bed.group("staff")
@@ -137,7 +137,7 @@ def test_hold_of_whole_cluster_outlasts_new_scope_until_team_disables_its_user(b
     restart(bed, **BY_NAMESPACE)
     wait(bed, PAST_THE_DELAY)
     assert held(bed) == {"ann", *APPS}
-    assert "it was part of a mass deletion, and a hold stays" in last_warning(bed, "ann")
+    assert "it was one of many deletions, and a hold stays" in last_warning(bed, "ann")
 
     assert "apply the LldapUser again with disabled: true" in last_warning(bed, "ann")
     declare(bed, "ann", disabled=True)

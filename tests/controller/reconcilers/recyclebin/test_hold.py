@@ -55,7 +55,7 @@ def can_log_in(bed):
     return {name for name in PEOPLE if has_own_password(bed, name)}
 
 
-def test_held_mass_deletion_survives_restart_and_is_undone_by_reapplying_objects(bed):
+def test_held_deletion_survives_restart_and_is_undone_by_reapplying_objects(bed):
     before = Directory(bed).kept()
     bed.delete(GROUP, "staff")
     delete(bed, *PEOPLE)
@@ -66,7 +66,7 @@ def test_held_mass_deletion_survives_restart_and_is_undone_by_reapplying_objects
     bed.events.seen.clear()
     wait(bed, 700)
     assert any("user ann can still log in" in each for each in warnings(bed, "DeletionHeld"))
-    assert bed.operator.reconcilers.sweeper.bin.count_held() == 5
+    assert bed.operator.reconcilers.sweeper.hold.count() == 5
     bed.group("staff")
     # Restore the users one at a time. The last ones must stay held although their number is then
     # too small for a mass deletion.
@@ -102,7 +102,7 @@ def test_confirmed_and_later_deletions_proceed_while_other_deletions_stay_held(b
     assert in_bin(bed).keys() == held(bed) == {"ben", "cem"}
 
 
-def test_disabled_and_expired_users_are_locked_out_despite_held_mass_deletion(bed):
+def test_disabled_and_expired_users_are_locked_out_despite_held_deletion(bed):
     declare(bed, "ann", disabled=True)
     declare(bed, "ben", expiresAt=format_time(bed.clock.now() + datetime.timedelta(hours=1)))
     delete(bed, *PEOPLE)
@@ -113,7 +113,7 @@ def test_disabled_and_expired_users_are_locked_out_despite_held_mass_deletion(be
 
 
 @pytest.mark.parametrize("is_reverted", [True, False], ids=["reverted", "confirmed"])
-def test_disabled_and_expired_accounts_are_not_deleted_while_mass_deletion_is_held(
+def test_disabled_and_expired_accounts_are_not_deleted_while_their_deletion_is_held(
     bed, is_reverted
 ):
     declare(bed, "ann", disabled=True)
@@ -170,7 +170,7 @@ def test_single_deletion_is_held_when_retained_users_are_deleted_at_same_time(be
     assert (held(bed), can_log_in(bed)) == ({"ann"}, set(PEOPLE))
 
 
-def test_renamed_user_objects_do_not_count_toward_mass_deletion(bed):
+def test_renamed_user_objects_do_not_count_toward_hold(bed):
     for name in PEOPLE[1:]:
         declare(bed, f"new-{name}", username=name, email=f"{name}@example.org")
     delete(bed, *PEOPLE)
@@ -209,7 +209,7 @@ def test_user_with_same_name_and_other_email_cannot_adopt_account_in_held_deleti
     assert groups_of(bed, "ann") == {"staff"}
 
 
-def test_mass_deletion_is_held_although_other_namespace_declares_same_usernames(bed):
+def test_prune_is_held_although_other_namespace_declares_same_usernames(bed):
     for name in PEOPLE:
         declare(bed, name, namespace="apps")
     bed.settle()
@@ -219,7 +219,7 @@ def test_mass_deletion_is_held_although_other_namespace_declares_same_usernames(
     assert held(bed) == can_log_in(bed) == set(PEOPLE)
 
 
-def test_retained_accounts_count_toward_mass_deletion_after_restart(bed):
+def test_retained_accounts_count_toward_hold_after_restart(bed):
     for name in ("ben", "cem"):
         declare(bed, name, deletionPolicy="Retain")
     delete(bed, "ben", "cem")
@@ -233,7 +233,7 @@ def test_retained_accounts_count_toward_mass_deletion_after_restart(bed):
     assert "retained: ben, cem." in said
 
 
-def test_retained_user_counts_toward_mass_deletion_after_its_group_object_is_deleted(bed):
+def test_retained_user_counts_toward_hold_after_its_group_object_is_deleted(bed):
     readers = "default--lldap-strict-readonly"
     bed.merge(GROUP, readers, {"spec": {"allowedNamespaces": ["auth"]}})
     declare(bed, "app", namespace="auth", groups=["lldap_strict_readonly"], deletionPolicy="Retain")
@@ -245,7 +245,7 @@ def test_retained_user_counts_toward_mass_deletion_after_its_group_object_is_del
     assert held(bed) == {"ann", "ben"}
 
 
-def test_retained_groups_count_toward_mass_deletion(bed):
+def test_retained_groups_count_toward_hold(bed):
     for name in ("club", "choir"):
         Directory(bed).make_group(name)
         bed.group(name)

@@ -1,9 +1,7 @@
 """Decides which deletions belong to a mass deletion, without I/O.
 
-This rule applies while LLDAP_RECYCLE_BIN_SECONDS is not set. A mass deletion is one in which a
-namespace shrinks, within a minute, by at least three LldapUsers and LldapGroups, and by at least a
-quarter of them. `massdeletion.py` has the separate rule by which LLDAP_MASS_DELETION_THRESHOLD
-holds deletions.
+A mass deletion is one in which a namespace shrinks, within a minute, by at least three LldapUsers
+and LldapGroups, and by at least a quarter of them.
 
 All times are the API server's timestamps, in seconds. So the result does not depend on when the
 operator gets to reconcile a deletion. An object's *claims* are its name in lldap and its e-mail

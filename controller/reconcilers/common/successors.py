@@ -18,6 +18,7 @@ from controller.kubernetes.client import Kube
 from controller.kubernetes.resource import instance_of, reserves_name
 from controller.ownership.entries import Entry, kind_of, lldap_name_of, name_of
 from controller.ownership.transfer import Transfers
+from controller.reconcilers.common.locks import KeyedLocks
 from informers import StatusError, StatusKind
 
 # How long a list of objects from the API server is kept. During that time it is reused for the
@@ -57,7 +58,10 @@ class LiveSuccessors:
         self._kube = kube
         self._transfers = transfers
         self._monotonic = monotonic
-        # The lock guards `_lists`. It is held during a list request, so only one runs at a time.
+        # The lock of a kind and namespace is held during its list request, so that deletions share
+        # that list, and a slow list delays no other namespace.
+        self._listing = KeyedLocks()
+        # This lock guards `_lists`.
         self._lock = threading.Lock()
         # The recent results of list requests, by kind and namespace.
         self._lists: dict[tuple[str, str], _Listed] = {}
@@ -126,11 +130,14 @@ class LiveSuccessors:
         """
         scope = (kind.kind, namespace)
         now = self._monotonic()
-        with self._lock:
-            self._lists = {k: v for k, v in self._lists.items() if v.at > now - LIST_SECONDS}
-            listed = self._lists.get(scope)
+        with self._listing.hold([scope]):
+            with self._lock:
+                self._lists = {k: v for k, v in self._lists.items() if v.at > now - LIST_SECONDS}
+                listed = self._lists.get(scope)
             if listed is None or listed.at < now - overdue_seconds:
-                listed = self._lists[scope] = self._list(*scope)
+                listed = self._list(*scope)
+                with self._lock:
+                    self._lists[scope] = listed
         for name in listed.names.get(lldap_name, ()):
             cached = self._cache.get(kind, namespace, name)
             if cached is not None and lldap_name_of(cached) == lldap_name and excludes(cached):

@@ -1,4 +1,4 @@
-"""Detects that many objects were deleted together, for example by a mistaken GitOps prune.
+"""Decides whether enough objects were deleted together for the hold, without I/O.
 
 Deletions count as together if they lie within one time window, which is as long as the deletion
 delay. With LLDAP_MASS_DELETION_SCOPE=Namespace, their objects must also have been in the same
@@ -36,7 +36,7 @@ def deleted_near(
 ) -> Iterator[tuple[datetime.datetime, Entry]]:
     """Yield the time and entry of each deletion that counts together with one in `namespace`.
 
-    These deletions lie less than one mass-deletion window before or after `moment`. Retained
+    These deletions lie less than one time window before or after `moment`. Retained
     accounts and groups count too. Otherwise pruning a folder in which most users have
     deletionPolicy Retain would stay below the threshold, and the few other users would lose their
     passwords.
@@ -49,8 +49,8 @@ def deleted_near(
     return ((at, each) for at, each in times if at and abs(at - moment) < _delay(settings))
 
 
-def is_among_many(settings: Settings, entries: Iterable[Entry], state: RecycleState) -> bool:
-    """Return whether the deletion that `state` describes is part of a mass deletion.
+def reaches_threshold(settings: Settings, entries: Iterable[Entry], state: RecycleState) -> bool:
+    """Return whether the deletion that `state` describes reaches the hold's threshold.
 
     That is the case if one time window contains both this deletion and at least
     LLDAP_MASS_DELETION_THRESHOLD deletions of `entries`. Accounts and groups are counted in
@@ -68,7 +68,7 @@ def is_among_many(settings: Settings, entries: Iterable[Entry], state: RecycleSt
     )
 
 
-def describe_mass_deletion(settings: Settings, kind: str, namespace: str) -> str:
+def describe_threshold(settings: Settings, kind: str, namespace: str) -> str:
     """Return a clause which says that many objects of `kind` were deleted, and where.
 
     The clause names no other namespace, because the tenants of `namespace` can read it.
