@@ -1,8 +1,7 @@
-"""The `deletions` command, which lists the recycle bin and confirms held deletions.
+"""The `deletions` command, which lists the recycle bin and confirms deletions.
 
-If the hold is on, the operator holds the deletions when many objects are deleted at once. The
-accounts keep their passwords, and the groups their members, until an administrator confirms. An
-account's hold also ends at its spec.expiresAt.
+In the recycle bin, an account keeps its password and a group its members during the deletion delay,
+and for as long as the deletion is held. Confirming a deletion ends both at once.
 """
 
 import argparse
@@ -29,6 +28,7 @@ from controller.ownership.recyclestate import (
     RecycleState,
     describe_recycled,
     format_time,
+    listed_name,
     recycle_state,
 )
 from controller.reconcilers.recyclebin.holdthreshold import deleted_near, is_kept_by_hold
@@ -36,14 +36,14 @@ from informers import ApiFailure, PatchType
 from lldap import Directory, GroupWithMembers, LldapError, User
 from lldap.names import group_key
 
-NOT_HELD: Final = 1
+NOT_CONFIRMED: Final = 1
 ERROR: Final = 2
 
 Recycled = tuple[Entry, RecycleState]
 
 
-class NotHeldError(Exception):
-    """A name given with --confirm matches no held deletion, or more than one."""
+class NoMatchError(Exception):
+    """A name given with --confirm matches no deletion that can be confirmed, or more than one."""
 
 
 def main(arguments: argparse.Namespace, servers: Servers) -> int:
@@ -54,9 +54,9 @@ def main(arguments: argparse.Namespace, servers: Servers) -> int:
         return ERROR
     try:
         return _run(arguments, servers, servers.client.read_directory())
-    except NotHeldError as error:
+    except NoMatchError as error:
         complain(printable(f"nothing was confirmed: {error}"))
-        return NOT_HELD
+        return NOT_CONFIRMED
     except (LldapError, CredentialsError) as error:
         complain(explain_probe(error).message)
         return ERROR
@@ -71,10 +71,12 @@ def _run(arguments: argparse.Namespace, servers: Servers, directory: Directory) 
     held = [each for each in own if each[1].held]
     retained = _retained_with(held, directory, settings)
     names = [n for n in arguments.confirm or () if n.lower().removeprefix("user/") not in retained]
-    chosen = {_full_name(each): each for each in (_find(held, name) for name in names)}
-    if confirmed := held if arguments.confirm_all else [*chosen.values()]:
+    waiting = [each for each in own if each[1].can_be_confirmed]
+    chosen = {_full_name(each): each for each in (_find(waiting, name) for name in names)}
+    if confirmed := waiting if arguments.confirm_all else [*chosen.values()]:
         _confirm(servers, confirmed)
-        _warn_of_coming_losses(own)
+        if held and chosen:
+            _warn_of_coming_losses([each for each in waiting if _full_name(each) not in chosen])
     else:
         if own:
             _list(own, directory, settings)
@@ -93,12 +95,13 @@ def _run(arguments: argparse.Namespace, servers: Servers, directory: Directory) 
             )
         )
     _list_foreign(foreign, servers)
-    return 0 if names == (arguments.confirm or []) else NOT_HELD
+    return 0 if names == (arguments.confirm or []) else NOT_CONFIRMED
 
 
-def _warn_of_coming_losses(recycled: Sequence[Recycled]) -> None:
-    for entry, state in recycled:
-        if not (state.held or state.is_locked_out):
+def _warn_of_coming_losses(unconfirmed: Sequence[Recycled]) -> None:
+    """Name the deletions that are not held, because an admin may expect them to wait as well."""
+    for entry, state in unconfirmed:
+        if not state.held:
             complain(
                 printable(
                     f"The deletion of {describe_recycled(entry, state)} goes ahead without a "
@@ -137,21 +140,21 @@ def _list_foreign(foreign: Sequence[Recycled], servers: Servers) -> None:
 
 
 def _full_name(recycled: Recycled) -> str:
-    return describe_recycled(*recycled).replace(" ", "/", 1)
+    return listed_name(*recycled)
 
 
-def _find(held: Sequence[Recycled], name: str) -> Recycled:
+def _find(waiting: Sequence[Recycled], name: str) -> Recycled:
     key = group_key(name)
-    found = [each for each in held if group_key(_full_name(each)) == key]
-    found = found or [each for each in held if group_key(each[1].name) == key]
+    found = [each for each in waiting if group_key(_full_name(each)) == key]
+    found = found or [each for each in waiting if group_key(each[1].name) == key]
     if not found:
-        raise NotHeldError(
-            f"{quoted(name)} is not held. Run the command without --confirm to list the held "
-            "deletions"
+        raise NoMatchError(
+            f"{quoted(name)} is neither held nor in its deletion delay. Run the command without "
+            "--confirm to list the recycle bin"
         )
     if len(found) > 1:
         choices = " or ".join(map(_full_name, found))
-        raise NotHeldError(f"{quoted(name)} matches several held deletions: write {choices}")
+        raise NoMatchError(f"{quoted(name)} matches several deletions: write {choices}")
     return found[0]
 
 
@@ -171,13 +174,13 @@ def _list(recycled: Sequence[Recycled], directory: Directory, settings: Settings
     instance = settings.instance
     adopt = folder_command("adopt", "NAME", instance=instance)
     complain(f"To restore one, apply its file, or the one that {adopt} writes.")
-    if held:
+    if any(state.can_be_confirmed for _, state in recycled):
         confirm = command_line("deletions", "--confirm-all", instance=instance)
         complain(
-            f"To destroy the passwords and empty the groups that are held, run {confirm}, or name "
-            "some with --confirm."
+            f"To destroy all these passwords and empty all these groups now, run {confirm}, or "
+            "name some with --confirm."
         )
-    else:
+    if not held:
         purge = purge_command(LLDAP_USER, "NAME", instance)
         complain(f"To delete accounts for good now, run {purge}. For groups, write --group.")
 
@@ -194,20 +197,28 @@ def _describe_access(entry: Entry, state: RecycleState, *, is_admin: bool) -> st
     return f"{access}{', as an admin' if is_admin else ''}; {describe_coming_loss(entry, state)}"
 
 
-def _confirm(servers: Servers, held: Sequence[Recycled]) -> None:
-    """Confirm the held deletions, by updating the recycle bin attribute of each account or group.
+def _confirm(servers: Servers, chosen: Sequence[Recycled]) -> None:
+    """Confirm the deletions, by updating the recycle bin attribute of each account or group.
 
-    The operator carries out the deletions later. If a new object has restored an entry meanwhile,
-    the operator ignores the attribute, because the uid in the attribute is not the new owner's uid.
+    The operator carries out the deletions later. Each entry is read again just before the write,
+    because its delay may have ended meanwhile. The lock-out stores the entry's memberships in the
+    same attribute, and writing the older state would lose them.
     """
     complain(servers.describe())
-    for entry, state in held:
+    client = servers.client
+    for listed, former in chosen:
+        entry = client.user(listed.id) if isinstance(listed, User) else client.group(listed.id)
+        state = recycle_state(entry)
+        if not (state and state.can_be_confirmed and state.owner_attr == former.owner_attr):
+            label = describe_recycled(listed, former)
+            say(printable(f"{label} was locked out or restored meanwhile, and is left as it is"))
+            continue
         confirmed = state.confirm(servers.clock.now())
         values = {RECYCLE_BIN_ATTRIBUTE: confirmed.values()}
         if isinstance(entry, User):
-            servers.client.update_user(entry.id, insert=values)
+            client.update_user(entry.id, insert=values)
         else:
-            servers.client.update_group(entry.id, insert=values)
+            client.update_group(entry.id, insert=values)
         say(
             printable(
                 f"{describe_recycled(entry, state)} is being "

@@ -27,6 +27,7 @@ from controller.ownership.recyclestate import (
     describe_stay,
     is_past_delay,
     leftover_attributes,
+    listed_name,
     lldap_name_in_bin,
     name_to_purge,
     recycle_state,
@@ -100,10 +101,12 @@ class Purge:
         """Delete the named users and groups, and return the exit code.
 
         A refused name does not stop the others. A failed request to lldap does, because further
-        requests would add load to an lldap that may be slow already.
+        requests would add load to an lldap that may be slow already. A name may be written as
+        `deletions` lists it, such as `user/ann`.
         """
+        usernames = (user_key(each).removeprefix("user/") for each in users)
         named: dict[str, Callable[[], Entry | None]] = {
-            **{f"user {each}": partial(self._client.user, each) for each in map(user_key, users)},
+            **{f"user {each}": partial(self._client.user, each) for each in usernames},
             **{f"group {each}": partial(self._find_group, each) for each in groups},
         }
         done: list[bool] = []
@@ -149,16 +152,16 @@ class Purge:
         return all(done)
 
     def _find_group(self, name: str) -> Entry | None:
-        """Find a group in the recycle bin by its original or its current name.
+        """Find a group in the recycle bin by its original, its current or its listed name.
 
         If several groups match, prefer those of this operator, and then the most recently deleted.
+        The listed name, such as `group/staff`, counts only if no group has that very name.
         """
-        states = ((each, recycle_state(each)) for each in self._groups)
-        found = [
-            (state.is_of(self._settings), state.deleted_at, group.id)
-            for group, state in states
-            if state and group_key(name) in {group_key(state.name), name_of(group)}
-        ]
+        states = [(each, state) for each in self._groups if (state := recycle_state(each))]
+        key = group_key(name)
+        matches = [(g, s) for g, s in states if key in {group_key(s.name), name_of(g)}]
+        matches = matches or [(g, s) for g, s in states if key == group_key(listed_name(g, s))]
+        found = [(state.is_of(self._settings), state.deleted_at, g.id) for g, state in matches]
         return self._client.group(max(found)[-1]) if found else None
 
     @cached_property

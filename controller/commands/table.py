@@ -131,10 +131,10 @@ COMMANDS = {
     ),
     "deletions": Command(
         "deletions",
-        "list the recycle bin, or confirm held deletions",
-        "Lists the recycle bin. If you confirm a held deletion, an account loses its password, "
-        "and a group its members.",
-        "0 listed or confirmed, 1 a name is not held, 2 an error",
+        "list the recycle bin, or confirm deletions",
+        "Lists the recycle bin. If you confirm a deletion, an account loses its password at "
+        "once, and a group its members.",
+        "0 listed or confirmed, 1 a name cannot be confirmed, 2 an error",
         ("", "--confirm carol dave"),
         entries.add_deletions,
         settings=_OF_THE_INSTANCE,

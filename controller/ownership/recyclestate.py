@@ -106,9 +106,10 @@ class RecycleState:
     """spec.expiresAt of the deleted object, or None. It applies even while the deletion is held."""
     held: Held | None = None
     is_confirmed: bool = False
-    """Whether this deletion was confirmed after it had been held.
+    """Whether this deletion was confirmed, which ended its hold or its deletion delay.
 
-    Either an admin confirmed the deletion, or the operator did because spec.expiresAt had passed.
+    Either an admin confirmed the deletion, or the operator did because spec.expiresAt had passed
+    during a hold.
     """
     successor: str = ""
     """The `namespace/name` of the object that the deleted object's successor annotation named.
@@ -149,6 +150,11 @@ class RecycleState:
         """Whether the account's spec.expiresAt is at or before the deletion's lock-out time."""
         return self.expires_at is not None and self.expires_at <= self.lock_out_at
 
+    @property
+    def can_be_confirmed(self) -> bool:
+        """Whether the deletion is held, or its lock-out has not begun yet."""
+        return self.held is not None or not self.is_locked_out
+
     def values(self) -> tuple[str, ...]:
         """Serialize the state as the values of the lldap attribute `kubernetes-recycle-bin`.
 
@@ -188,14 +194,15 @@ class RecycleState:
         return replace(self, held=held, lock_out_at=self.expires_at or _NEVER, delete_at=_NEVER)
 
     def confirm(self, now: datetime.datetime) -> "RecycleState":
-        """Return a copy of the state in which a held deletion goes ahead.
+        """Return a copy of the state in which the lock-out is due now, and is not held again.
 
-        The lock-out is due now. The permanent deletion follows after the same interval as was
-        planned before the deletion was held.
+        After a hold, the permanent deletion follows the lock-out by the interval that was planned
+        before the hold. Otherwise the permanent deletion keeps its time.
         """
-        assert self.held is not None
         lock_out_at = now.replace(microsecond=0)
-        delete_at = lock_out_at + (self.held.delete_at - self.held.lock_out_at)
+        delete_at = self.delete_at
+        if self.held:
+            delete_at = lock_out_at + (self.held.delete_at - self.held.lock_out_at)
         return replace(
             self, held=None, is_confirmed=True, lock_out_at=lock_out_at, delete_at=delete_at
         )
@@ -291,6 +298,11 @@ def describe_recycled(entry: Entry, state: RecycleState) -> str:
     return f"{'user' if isinstance(entry, User) else 'group'} {state.name}"
 
 
+def listed_name(entry: Entry, state: RecycleState) -> str:
+    """Return the name under which the command `deletions` lists the entry, such as `user/ann`."""
+    return describe_recycled(entry, state).replace(" ", "/", 1)
+
+
 def describe_stay(entry: Entry, state: RecycleState) -> str:
     """Return a sentence that says in which namespace's recycle bin the entry is, and until when."""
     owner_attr = state.owner_attr
@@ -315,6 +327,12 @@ def describe_time(state: RecycleState, moment: datetime.datetime) -> str:
 def deletions_command(state: RecycleState) -> str:
     """Return the command that lists the deletions which are waiting for an admin's confirmation."""
     return commands.command_line("deletions", instance=state.owner_attr.instance)
+
+
+def confirm_command(entry: Entry, state: RecycleState) -> str:
+    """Return the command that ends the hold or the deletion delay of this entry now."""
+    name = listed_name(entry, state)
+    return commands.command_line("deletions", "--confirm", name, instance=state.owner_attr.instance)
 
 
 def describe_delay(entry: Entry, what: str) -> str:

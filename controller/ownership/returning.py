@@ -153,21 +153,19 @@ def in_bin_error(
     where = describe_stay(entry, state)
     after = None
     new = f"For a new person, {choose_another_name(LLDAP_USER)}"
-    other = f". Or delete it for good{there}: {purge_command(entry, state)}"
     if not isinstance(entry, User) and not state.is_locked_out:
         where = describe_delay(entry, "its name")
         after = NAME_FREED_SECONDS
         new = f"For a new group, {choose_another_name(LLDAP_GROUP)}, or wait"
-        other = ""
     elif not isinstance(entry, User):
         new = f"For a new group, {choose_another_name(LLDAP_GROUP)}"
-        other = f". Or {webui.open_entry('Groups', 'that one')}, and rename it"
     elif state.is_of(settings) and not (state.is_locked_out or state.held):
         loss = describe_loss(entry, 0, f"at {format_time(state.lock_out_at)}")
         where = (
             f"user {entry.id} is in the recycle bin of namespace {owner_attr.namespace}, and {loss}"
         )
-    message = f"{where}: {resource.key} changes nothing. {new}. {keep}{other}"
+    purge = f"Or delete it for good{there}: {purge_command(entry, state)}"
+    message = f"{where}: {resource.key} changes nothing. {new}. {keep}. {purge}"
     return fail(Reason.CONFLICT, message, after=after)
 
 

@@ -85,6 +85,8 @@ def add_deletions(parser: argparse.ArgumentParser) -> None:
         nargs="+",
         action="extend",
         metavar="NAME",
-        help="Confirm these deletions: alice, or user/alice and group/alice if both are held.",
+        help="End the hold or the deletion delay of these entries, such as alice or group/staff.",
     )
-    which.add_argument("--confirm-all", action="store_true", help="Confirm all held deletions.")
+    which.add_argument(
+        "--confirm-all", action="store_true", help="End every hold and every deletion delay."
+    )

@@ -21,8 +21,9 @@ from controller.ownership.entries import lldap_name_of
 from controller.ownership.ownerattribute import OwnerAttribute, parse_owner
 from controller.ownership.recyclestate import (
     RecycleState,
+    confirm_command,
     describe_stay,
-    format_time,
+    describe_time,
     recycle_state,
 )
 from controller.ownership.status import OwnershipStatus
@@ -148,12 +149,10 @@ class Accounts:
 
 
 def _advise_in_bin(account: User, state: RecycleState, *, locks: bool) -> str:
-    if locks and state.held:
-        command_args = ("--confirm", f"user/{account.id}")
-        confirm = command_line("deletions", *command_args, instance=state.owner_attr.instance)
-        return f"Its deletion is held, so it can still log in. To lock it out, run {confirm}"
-    until = f", and can log in until {format_time(state.lock_out_at)}" if locks else ""
-    return (
-        f"The {describe_stay(account, state)}{until}. {how_to_restore(state)}. "
-        "Then repeat this command"
-    )
+    if locks and state.can_be_confirmed:
+        until = describe_time(state, state.lock_out_at)
+        return (
+            f"It is in the recycle bin, and can log in until {until}. To lock it out now, run "
+            + confirm_command(account, state)
+        )
+    return f"The {describe_stay(account, state)}. {how_to_restore(state)}. Then repeat this command"

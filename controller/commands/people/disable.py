@@ -113,6 +113,11 @@ class _Disable:
             )
             return new
         reason = reason_of(user)
+        if reason == Reason.DELETING and not user.spec.get("disabled"):
+            raise RefusedError(
+                f"{describe_state(user)}. To lock {username} out while the deletion waits, apply "
+                "the object with `disabled: true`"
+            )
         if reason == Reason.NOT_ADOPTED or (
             reason == Reason.PROTECTED_ACCOUNT and has_account(user)
         ):

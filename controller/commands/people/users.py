@@ -266,7 +266,10 @@ class Users:
         if self.accounts.admins is not None:
             return unknown
         doctor = account_command("doctor", instance=self._instance or DEFAULT_INSTANCE)
-        return f"{unknown}. lldap may have that account, but cannot be read: {doctor} says why"
+        unknown += f". lldap may have that account, but cannot be read: {doctor} says why"
+        if self._servers.flags["command"] == "disable":
+            unknown += ". If its LldapUser was deleted, apply that again with `disabled: true`"
+        return unknown
 
 
 def reason_of(user: Resource) -> str:
@@ -317,7 +320,10 @@ def describe_refresh_tokens(user: Resource) -> str:
 def require_active(user: Resource) -> None:
     """Raise RefusedError if the LldapUser is being deleted, is paused, or is in dry-run mode."""
     if user.deleting:
-        raise RefusedError(f"LldapUser {user.key} is being deleted. Apply it again when it is gone")
+        # A deletion can wait until somebody acts, and the Ready condition then says what to do.
+        is_waiting = reason_of(user) not in WORKING
+        advice = describe_state(user) if is_waiting else "Apply it again when it is gone"
+        raise RefusedError(f"LldapUser {user.key} is being deleted. {advice}")
     for annotation in (PAUSED_ANNOTATION, DRY_RUN_ANNOTATION):
         if user.asks_for(annotation):
             raise RefusedError(

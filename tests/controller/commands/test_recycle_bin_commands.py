@@ -1,13 +1,15 @@
-"""Tests that `deletions` lists the whole recycle bin, and that `purge` takes several names."""
+"""Tests the commands that list the recycle bin, end a deletion delay, and purge entries."""
 
 import re
 
 import pytest
 
+from controller.commands import deletions
 from controller.ownership.recyclestate import format_time
 from sandbox.lldap import faults
 from tests.support.commandline import run_on, settings_of
-from tests.support.oneadmin import GROUP, PAST_THE_DELAY, in_bin, wait
+from tests.support.migration import apply_text
+from tests.support.oneadmin import GROUP, PAST_THE_DELAY, in_bin, restart, wait
 
 
 def run(cli_bed, line):
@@ -74,6 +76,82 @@ def test_confirming_names_a_deletion_that_goes_ahead_without_a_hold(cli_bed):
     cli_bed.bed.delete(GROUP, "chess")
     wait(cli_bed.bed)
     assert "deletion of group chess goes ahead" in cli_bed.must("deletions --confirm bob")
+
+
+def test_confirming_a_name_ends_only_its_delay_and_keeps_its_time_in_the_recycle_bin(deleted):
+    delete_at = in_bin(deleted.bed)["bob"][1].delete_at
+    said = deleted.must("deletions --confirm bob")
+    wait(deleted.bed, 10)
+    assert ("user bob is being disabled now" in said, "goes ahead" in said) == (True, False)
+    assert (deleted.is_out("bob"), deleted.logs_in("carol")) == (True, True)
+    assert in_bin(deleted.bed)["bob"][1].delete_at == delete_at
+    assert "neither held nor in its deletion delay" in deleted.must("deletions --confirm bob", 1)
+
+
+def test_confirm_all_ends_every_delay(deleted):
+    assert "--confirm-all" in deleted.must("deletions")
+    deleted.must("deletions --confirm-all")
+    wait(deleted.bed, 10)
+    assert [each["STATE"] for each in rows(deleted).values()] == ["emptied", "disabled", "disabled"]
+    assert "--confirm-all" not in deleted.must("deletions")
+
+
+def test_confirm_all_leaves_the_entries_of_another_instance_alone(deleted):
+    before = in_bin(deleted.bed)
+    deleted.must("deletions --confirm-all --lldap-instance other")
+    assert in_bin(deleted.bed) == before
+
+
+def test_confirming_keeps_the_members_that_a_lock_out_has_just_remembered(deleted, monkeypatch):
+    """The delay ends after the command has listed the recycle bin, and before it writes."""
+    confirm = deletions._confirm
+
+    def confirm_late(*arguments):
+        wait(deleted.bed, PAST_THE_DELAY)
+        confirm(*arguments)
+
+    monkeypatch.setattr(deletions, "_confirm", confirm_late)
+    deleted.must("deletions --confirm chess")
+    wait(deleted.bed)
+    deleted.bed.group("chess")
+    wait(deleted.bed)
+    assert deleted.web_ui.members("chess") == {"dave"}
+
+
+def test_disable_names_the_command_that_ends_the_delay(deleted):
+    assert "`kubectl lldap deletions --confirm user/bob`" in deleted.must("disable bob", 1)
+
+
+def test_team_ends_the_delay_by_applying_the_file_with_disabled(deleted):
+    deleted.knows_lldap = False
+    assert "apply that again with `disabled: true`" in deleted.must("disable bob", 1)
+    apply_text(deleted.bed, deleted.file("bob").read_text() + "  disabled: true\n")
+    wait(deleted.bed, 10)
+    assert (deleted.is_out("bob"), deleted.logs_in("carol")) == (True, True)
+
+
+def test_disable_says_how_to_lock_out_during_the_delay_of_a_final_deletion(cli_bed):
+    restart(cli_bed.bed, LLDAP_RECYCLE_BIN_SECONDS="0", LLDAP_MASS_DELETION_THRESHOLD="0")
+    cli_bed.delete("bob")
+    assert "apply the object with `disabled: true`" in cli_bed.must("disable bob", 1)
+    assert cli_bed.logs_in("bob")
+    apply_text(cli_bed.bed, cli_bed.file("bob").read_text() + "  disabled: true\n")
+    wait(cli_bed.bed, 10)
+    assert cli_bed.is_out("bob")
+
+
+def test_purge_accepts_the_names_that_deletions_lists(deleted):
+    assert run(deleted, "purge --user user/bob --group group/chess").code == 0
+    assert set(in_bin(deleted.bed)) == {"carol"}
+
+
+def test_purge_prefers_a_group_whose_own_name_begins_like_a_listed_name(deleted):
+    deleted.bed.group("other", displayName="group/chess")
+    wait(deleted.bed, PAST_THE_DELAY)
+    deleted.bed.delete(GROUP, "other")
+    wait(deleted.bed)
+    assert run(deleted, "purge --group group/chess").code == 0
+    assert set(in_bin(deleted.bed)) == {"bob", "carol", "chess"}
 
 
 @pytest.mark.parametrize("users", ["--user bob carol", "--user bob --user Carol --user BOB"])

@@ -85,7 +85,7 @@ STATES = {
     "disabled, then deleted in lldap": ((DISABLE, delete_in_lldap), WORKS, WORKS, ENABLE),
     "never declared": (NEVER_DECLARED, "lldap disable", ADOPT, ADOPT),
     "retained": (RETAIN, "lldap disable", ADOPT, ADOPT),
-    "in the delay": ((delete("bob"),), APPLY, APPLY, APPLY),
+    "in the delay": ((delete("bob"),), "lldap deletions", APPLY, APPLY),
     "held": ((delete("bob", "carol", "dave"), pass_the_delay), "lldap deletions", APPLY, APPLY),
     "in the bin": ((delete("bob"), pass_the_delay), WORKS, APPLY, APPLY),
 }

@@ -48,6 +48,15 @@ def test_removal_from_the_built_in_group_ends_the_wait_and_deletes_the_account(b
     assert not Directory(bed).has_user("ann")
 
 
+@pytest.mark.parametrize("command", ["disable", "enable"])
+def test_command_for_an_admin_whose_deletion_waits_names_the_step_that_ends_it(bed, command):
+    bed.delete(USER, "ann")
+    bed.run(5)
+    ran = run_on(bed, command, "ann")
+    assert (ran.code, "click the red X beside the group" in ran.said) == (1, True), ran.said
+    assert "when it is gone" not in ran.said
+
+
 def retain(bed):
     bed.user("ann", groups=["staff"], deletionPolicy="Retain")
 
