@@ -17,7 +17,7 @@ from tests.support.docpages import DOCS, ROOT, blocks
 NAME = "lldap-operator"
 IMAGE = f"{NAME}:{VERSION}"
 LDAP_URL, BASE_DN = "ldap://lldap.lldap.svc:3890", "dc=example,dc=org"
-DELETE_KINDS, DELETE_OPERATOR, DELETE_ROLES, FREE_OBJECTS = (
+*_, DELETE_KINDS, DELETE_OPERATOR, DELETE_ROLES, FREE_OBJECTS = (
     block.text.strip() for block in blocks(DOCS / "run/uninstall.md") if block.language == "sh"
 )
 FREE_ALL_OBJECTS = FREE_OBJECTS.replace("--namespace=team-a", "--all-namespaces")
