@@ -219,6 +219,7 @@ class ProcessBuilder:
         metrics.dead_marks.set_function(operator.ownership.count_dead_owners)
         recycle_bin = operator.reconcilers.sweeper.bin
         metrics.recycle_bin_entries.set_function(lambda: len(recycle_bin.entries()))
+        metrics.delayed_deletions.set_function(operator.reconcilers.delayed.count)
         metrics.held_deletions.set_function(operator.reconcilers.sweeper.hold.count)
         metrics.pending_lockouts.set_function(
             lambda: count_pending_lock_outs(operator.reconcilers.cache_view())

@@ -53,6 +53,7 @@ class Reconcilers:
             telemetry=deps.telemetry,
         )
         self.recent_deletions = entry.deletion.recent
+        self.delayed = entry.deletion.delayed
         self.cache_view = access.cache_view
         self._memories = (
             deps.pending,

@@ -77,6 +77,14 @@ class EventReason(enum.StrEnum):
         ),
         "Warning",
     )
+    DELETION_DELAYED = (
+        "DeletionDelayed",
+        (
+            "Accounts or groups went to the recycle bin, and can be restored without a loss until "
+            "their deletion delay ends. A mass deletion gets one such event."
+        ),
+        "Warning",
+    )
     DELETION_HELD = (
         "DeletionHeld",
         "A deletion is held until you confirm it with `kubectl lldap deletions`.",

@@ -138,6 +138,11 @@ class Metrics:
             "lldap_operator_recycle_bin_entries",
             "Accounts and groups in the recycle bin; `doctor` names them.",
         )
+        self.delayed_deletions = families.gauge(
+            "lldap_operator_delayed_deletions",
+            "Accounts and groups in the recycle bin whose deletion delay still runs, as after a "
+            "mass deletion. The runbook LldapOperatorDeletionsDelayed says which of them count.",
+        )
         self.held_deletions = families.gauge(
             "lldap_operator_held_deletions",
             "Accounts and groups whose deletion waits for a confirmation. They still give access.",

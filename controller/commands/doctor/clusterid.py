@@ -12,13 +12,13 @@ from controller.commands.checks.owners import label_of
 from controller.commands.cluster.installers import how_to_set
 from controller.commands.doctor.findings import DoctorFindings
 from controller.commands.doctor.inventory import Inventory
-from controller.commands.doctor.recyclebin import has_lost_access
 from controller.commands.terminal.text import join_names
 from controller.ownership.adoption import last_owner
 from controller.ownership.entries import Entry
 from controller.ownership.ownerattribute import OwnerAttribute, parse_owner
 from controller.ownership.ownerstate import OwnerState
 from controller.ownership.recyclestate import describe_recycled, recycle_state
+from controller.reconcilers.recyclebin.delayed import has_lost_access
 
 _SUBJECT = "cluster id"
 

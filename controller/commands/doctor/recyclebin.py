@@ -29,6 +29,7 @@ from controller.ownership.recyclestate import (
     recycled_entries,
 )
 from controller.ownership.status import OwnershipStatus
+from controller.reconcilers.recyclebin.delayed import delayed_deletions, has_lost_access
 from controller.reconcilers.recyclebin.holdthreshold import counted_in, is_kept_by_hold
 from lldap import User
 
@@ -43,8 +44,9 @@ _ONE_PRUNE = datetime.timedelta(days=1)
 def check_recycle_bin(site: Inventory, findings: DoctorFindings) -> None:
     """Report the accounts and groups in the recycle bin, and what will happen to them.
 
-    A deletion in its delay is only a note, because the operator finishes it without help. A held
-    deletion needs attention, and so does one whose lock-out has not begun although it is due.
+    An entry is only a note, because the operator finishes its deletion without help. Attention is
+    needed for a mass deletion that can still be undone, for a held deletion, and for a deletion
+    whose lock-out has not begun although it is due.
     """
     settings = site.settings
     found = sorted(recycled_entries(site.entries, settings), key=lambda each: each[1].delete_at)
@@ -56,6 +58,7 @@ def check_recycle_bin(site: Inventory, findings: DoctorFindings) -> None:
             findings.attention(
                 "held deletions", f"{describe_recycled(*each)}: {describe_coming_loss(*each)}", fix
             )
+    _check_delays(site, found, findings)
     _check_many_lock_outs(site, found, findings)
     going = [each for each in found if not each[1].held]
     to_purge = {
@@ -85,6 +88,24 @@ def check_recycle_bin(site: Inventory, findings: DoctorFindings) -> None:
             findings.note(_SUBJECT, describe_stay(entry, other), fix)
     if settings.seconds_in_bin and not any(map(recycle_state, site.entries)):
         findings.ok(_SUBJECT, "it is empty")
+
+
+def _check_delays(
+    site: Inventory, found: list[tuple[Entry, RecycleState]], findings: DoctorFindings
+) -> None:
+    """Report each namespace's mass deletion while its deletion delay runs."""
+    finish = command_line("deletions", "--confirm-all", instance=site.settings.instance)
+    for namespace, delayed in delayed_deletions(site.settings, found, site.now).items():
+        left = duration((delayed[0][1].lock_out_at - site.now).total_seconds())
+        names = join_names([describe_recycled(*each) for each in delayed])
+        findings.attention(
+            "deletion delay",
+            f"in {left}, these accounts and groups of the namespace {namespace} begin to lose "
+            f"their passwords and members: {names}",
+            "if that is a mistake, apply their files again now. Otherwise wait, or end every "
+            f"deletion delay in all namespaces now with {finish}. To end only some, name them "
+            "with --confirm instead",
+        )
 
 
 def _check_many_lock_outs(
@@ -125,15 +146,6 @@ def _describe_wait(
             return f", but not while {each.kind} {each.key} waits for it"
     is_kept = is_kept_by_hold(site.settings, state, (other for _, other in held))
     return ", but not while the deletion that it was part of is held" if is_kept else ""
-
-
-def has_lost_access(entry: Entry, state: RecycleState) -> bool:
-    """Return whether the lock-out of an account or group in the recycle bin has at least begun.
-
-    The operator normally begins it when the deletion delay ends. An account may also have been
-    disabled before its LldapUser was deleted.
-    """
-    return state.is_locked_out or (isinstance(entry, User) and is_locked_out(entry))
 
 
 def _has_lost_password(entry: Entry, state: RecycleState, now: datetime.datetime) -> bool:

@@ -35,6 +35,7 @@ _RECONCILES_PER_ROUND: Final = 50
 # A Warning event of the simulated operator is shown in the plan if it has one of these reasons.
 _TOLD: Final = frozenset(EventReason) - {
     EventReason.RECORD_LOST,
+    EventReason.DELETION_DELAYED,
     EventReason.DELETION_HELD,
     EventReason.RESTORED,
 }

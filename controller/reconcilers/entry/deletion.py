@@ -37,6 +37,7 @@ from controller.reconcilers.entry.decision import (
 from controller.reconcilers.entry.owners import OwnerWriter
 from controller.reconcilers.massdeletion.recentdeletions import RecentDeletions
 from controller.reconcilers.massdeletion.wait import QUIET_SECONDS
+from controller.reconcilers.recyclebin.delayed import DelayReporter
 from controller.reconcilers.recyclebin.hold import Hold
 from controller.reconcilers.recyclebin.recyclebin import RecycleBin
 from controller.telemetry.events import EventReason
@@ -56,6 +57,7 @@ class EntryDeletion:
     owners: OwnerWriter
     bin: RecycleBin
     hold: Hold
+    delayed: DelayReporter
     recent: RecentDeletions
     ownership: Ownership
     transfers: Transfers
@@ -275,6 +277,7 @@ class EntryDeletion:
             # An earlier attempt may have moved the entry to the recycle bin. If lldap's response
             # was lost, that attempt did not enqueue the entry, so enqueue it now.
             self.bin.enqueue(entry)
+            self.delayed.warn_once(entry)
         elif deletion.action is DeletionAction.RETAIN:
             self._retain(resource, entry)
         elif deletion.successor is not None:
@@ -337,7 +340,8 @@ class EntryDeletion:
         origin = self.ownership.origin(resource, entry) or OwnerOrigin.ADOPTED
         owner_attr = self.ownership.new_owner_attribute(resource, origin)
         successor = self.live_successors.named_key(resource)
-        self.bin.put(resource, entry, owner_attr, successor, self._managed(resource, entry))
+        put = self.bin.put(resource, entry, owner_attr, successor, self._managed(resource, entry))
+        self.delayed.warn_once(put)
         self.hold.enqueue_deleted_with(resource)
 
     def _managed(self, resource: Resource, entry: Entry) -> frozenset[str]:

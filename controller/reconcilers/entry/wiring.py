@@ -14,6 +14,7 @@ from controller.reconcilers.entry.fields import FieldWriter
 from controller.reconcilers.entry.owners import OwnerWriter
 from controller.reconcilers.massdeletion.recentdeletions import RecentDeletions
 from controller.reconcilers.membership.wiring import AccessDependencies
+from controller.reconcilers.recyclebin.delayed import DelayReporter
 from controller.reconcilers.recyclebin.hold import Hold
 from controller.reconcilers.recyclebin.recyclebin import RecycleBin
 from controller.reconcilers.recyclebin.restorer import Restorer
@@ -97,6 +98,7 @@ def build_entry_dependencies(
         owners=owners,
         bin=recycle_bin,
         hold=Hold(recycle_bin),
+        delayed=DelayReporter(recycle_bin),
         recent=RecentDeletions(
             settings,
             cache=deps.cache,

@@ -9,7 +9,8 @@ goes there, which the package `massdeletion` recognises.
 - An *entry* is an account or group in the recycle bin. Its state is stored in its lldap attribute
   kubernetes-recycle-bin, so the state survives a restart of the operator.
 - During the *deletion delay*, the entry works as before. Then the *lock-out* ends its access. An
-  account is disabled, and a group is renamed and loses its members.
+  account is disabled, and a group is renamed and loses its members. `delayed.py` tells an admin
+  that the delay of a mass deletion runs.
 - If the hold (`hold.py`) is on, a deletion is *held* when many objects were deleted
   together, or when it affects the last admin. The deletion delay then lasts until an admin confirms
   the deletion, or until the account's spec.expiresAt.

@@ -81,8 +81,8 @@ class RecycleBin:
         owner_attr: OwnerAttribute,
         successor: str,
         managed: frozenset[str],
-    ) -> None:
-        """Move the account or group of a deleted object into the recycle bin, and send an event.
+    ) -> Entry:
+        """Move a deleted object's entry into the recycle bin, send an event, and return the entry.
 
         The entry gets the object's deletionTimestamp rather than the time of the reconcile, so that
         an outage does not change which deletions count as having happened together.
@@ -106,7 +106,8 @@ class RecycleBin:
             memberships=frozenset(emptied_groups(groups, entry) if isinstance(entry, User) else ()),
             lost_groups=frozenset(resource.recorded.get(LOST_GROUPS) or ()),
         )
-        self.enqueue(self.write(entry, state))
+        written = self.write(entry, state)
+        self.enqueue(written)
         unless = " unless the deletion is held" if self.settings.mass_deletion_threshold else ""
         loss = self.describe_loss(entry, f"at {format_time(state.lock_out_at)}{unless}")
         why = " as part of a mass deletion" if settings.recycles_mass_deletions else ""
@@ -117,6 +118,7 @@ class RecycleBin:
             f"is deleted for good at {format_time(state.delete_at)}. To get it back until then, "
             "apply the object again",
         )
+        return written
 
     def describe_loss(self, entry: Entry, when: str) -> str:
         """Return a phrase for messages that says what the account or group will lose, and when."""

@@ -287,6 +287,16 @@ tests:
       - eval_time: 12m
         expr: 'ALERTS{alertname="LldapOperatorLockOutFails", alertstate="firing"}'
         exp_samples: [{labels: 'ALERTS{alertname="LldapOperatorLockOutFails", alertstate="firing", severity="critical", namespace="o"}', value: 1}]
+  - name: a mass deletion is in its delay, and the first scrape that shows it raises the alert
+    interval: 1m
+    input_series:
+      - {series: 'lldap_operator_delayed_deletions{namespace="o", pod="a"}', values: 0x9 130x4 0x9}
+      - {series: 'lldap_operator_delayed_deletions{namespace="o", pod="b"}', values: "0x24"}
+    promql_expr_test:
+      - {eval_time: 9m, expr: 'ALERTS{alertname="LldapOperatorDeletionsDelayed", alertstate="firing"}', exp_samples: []}
+      - eval_time: 10m
+        expr: 'ALERTS{alertname="LldapOperatorDeletionsDelayed", alertstate="firing"}'
+        exp_samples: [{labels: 'ALERTS{alertname="LldapOperatorDeletionsDelayed", alertstate="firing", severity="critical", namespace="o"}', value: 1}]
   - name: a folder is pruned
     interval: 1m
     input_series:

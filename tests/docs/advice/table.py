@@ -93,6 +93,11 @@ DISABLED_IN_FILE = [run("disable bob --output accounts"), apply]
 RETAINED = [edit(deletionPolicy="Retain"), delete("bob"), remove_file]
 IN_BIN = [delete("bob"), wait(PAST_THE_DELAY)]
 HELD = [delete(*THREE), wait(PAST_THE_DELAY)]
+DELAYED = [
+    restart(mass_deletion_threshold=0, deletion_delay_seconds=3600),
+    settings(LLDAP_MASS_DELETION_THRESHOLD="0"),
+    delete(*THREE),
+]
 RESET_UNDONE = [back_up, RESET, restore]
 ADOPTED_AND_REMOVED_BEFORE_RESTORE = [
     back_up,
@@ -365,6 +370,8 @@ REPAIRS = [
         "user bob of", is_gone, BOB),
     Row("doctor/recyclebin check_recycle_bin purge", [delete("dave"), *IN_BIN], doctor,
         "bob of people/bob", is_gone, BOB, name="bob"),
+    Row("doctor/recyclebin _check_delays deletions", DELAYED, doctor,
+        "begin to lose their passwords", is_out(*THREE), THREE),
     Row("create/rows _how_to_import_anew purge",
         [*IN_BIN, remove_file, write("people.csv", "bob,bob@by-hand.example")],
         output("create user --from-csv people.csv"), "in the recycle bin", is_gone, BOB),
@@ -444,6 +451,8 @@ READS = [
 
     Row("recyclebin/hold warn deletions", HELD, event("DeletionHeld"),
         "bob can still log in", LISTS_HELD),
+    Row("recyclebin/delayed _warn deletions", DELAYED, event("DeletionDelayed"),
+        "apply the files again", shows("user/bob .*can still log in")),
     Row("doctor/recyclebin check_recycle_bin deletions", HELD, doctor,
         "held deletions", LISTS_HELD),
     Row("ownership/recyclestate describe_delay deletions",

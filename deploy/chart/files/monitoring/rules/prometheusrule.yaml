@@ -118,6 +118,15 @@ spec:
             summary: "{{ $value }} accounts must be locked out, and are not."
             description: They are disabled, expired or in the recycle bin, but may still have access.
             runbook: docs/run/runbooks/LldapOperatorLockOutFails.md
+        - alert: LldapOperatorDeletionsDelayed
+          # The rule has no `for`, because the admin has only five minutes by default.
+          expr: max by (namespace) (lldap_operator_delayed_deletions) > 0
+          labels:
+            severity: critical
+          annotations:
+            summary: "{{ $value }} deleted accounts or groups are about to lose their passwords or members."
+            description: If that is a mistake, apply their files again now. kubectl lldap deletions lists them.
+            runbook: docs/run/runbooks/LldapOperatorDeletionsDelayed.md
         - alert: LldapOperatorDeletionsHeld
           expr: max by (namespace) (lldap_operator_held_deletions) > 0
           labels:
