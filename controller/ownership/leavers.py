@@ -69,7 +69,7 @@ def describe_recreation(mirror: Mirror, user: Resource) -> str:
         return "LLDAP_RECREATE_DELETED_ACCOUNTS is true"
     return (
         f"its passwordPolicy is {policy}, as for an application. An account stays deleted only "
-        "with InitialOnly, GenerateOnce or Ignore, and LLDAP_RECREATE_DELETED_ACCOUNTS=false"
+        "with InitialOnly, GenerateOnce or Ignore"
     )
 
 

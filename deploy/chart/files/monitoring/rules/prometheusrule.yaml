@@ -190,7 +190,7 @@ spec:
             severity: info
           annotations:
             summary: Objects of kind {{ $labels.kind }} were deleted; their accounts or groups remain in lldap.
-            description: "The operator may not delete them ({{ $labels.reason }}). Events of the objects say more."
+            description: "The operator may not delete them ({{ $labels.reason }}). The log names them."
             runbook: docs/run/runbooks/LldapOperatorLeftInLldap.md
         - alert: LldapOperatorDeadMarks
           expr: max by (namespace) (lldap_operator_dead_marks) > 0
