@@ -152,14 +152,14 @@ def test_doctor_reports_deletion_policies_that_do_not_suit_mass_deletion_setting
         assert re.search(f"^ACTION .*{harm}\n", found)
 
 
-def test_doctor_reports_member_kept_only_by_mass_deletion_guard(bed):
+def test_doctor_reports_member_kept_only_by_the_hold(bed):
     name, readers = "default--lldap-strict-readonly", "lldap_strict_readonly"
     file = group(name, displayName=readers, allowedNamespaces=["auth"])
     planning.apply(bed, [file, user("app", "auth", passwordPolicy="Generate", groups=[readers])])
     bed.delete(GROUP, name)
     wait(bed, 100)
     (found,) = doctor(bed)
-    assert re.search(r"against mass deletion keeps app.*\n.*allowedNamespaces: \[auth\]", found)
+    assert re.search(r"only the hold keeps app.*\n.*allowedNamespaces: \[auth\]", found)
     planning.apply(bed, [file])
     assert doctor(bed) == []
 
