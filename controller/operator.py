@@ -38,6 +38,7 @@ from controller.kubernetes.cache import (
     stub_foreign,
 )
 from controller.kubernetes.client import GROUP_PATH, Kube
+from controller.kubernetes.managedfields import noting_shared_claims
 from controller.kubernetes.resource import service
 from controller.kubernetes.secrets import Secrets
 from controller.ownership.entries import admin_group_key, kind_of, virtual_groups
@@ -55,6 +56,7 @@ from controller.reconcilers.common.drift import UndoneChanges
 from controller.reconcilers.common.namespaces import NamespaceCheck
 from controller.reconcilers.common.telemetry import Telemetry
 from controller.reconcilers.login.binding import strong_password
+from controller.reconcilers.sharedclaims import SharedClaims
 from controller.telemetry.events import EventRecorder
 from controller.telemetry.metrics import Metrics
 from controller.watching.differences import DifferenceHandler
@@ -116,10 +118,9 @@ class Operator:
             is_lldap_usable=lambda: self.gate.is_open,
         )
         instance = deps.settings.instance
+        transform = noting_shared_claims(stub_foreign(instance), instance)
         self.informers = {
-            kind.kind: self._informer(
-                GROUP_PATH, kind.plural, stub_foreign(instance), indexes(kind, instance)
-            )
+            kind.kind: self._informer(GROUP_PATH, kind.plural, transform, indexes(kind, instance))
             for kind in KINDS
         }
         self.secrets = self._informer("/api/v1", SECRETS, metadata_only, SECRET_INDEXES)
@@ -195,6 +196,9 @@ class Operator:
             ),
         )
         self.reconcilers = Reconcilers(shared)
+        self._claims = SharedClaims(
+            instance, cache=self.cache, kube=self.kube, queues=self.queues, clock=deps.clock
+        )
         self._add_handlers()
         self._add_jobs()
         self.pool = WorkerPool(self.queues, self._reconcile_functions())
@@ -384,6 +388,7 @@ class Operator:
             self.informers[kind.kind].add_handler(handler)
         for kind in (LLDAP_USER, LLDAP_GROUP):
             self.informers[kind.kind].add_handler(self.reconcilers.recent_deletions)
+            self.informers[kind.kind].add_handler(self._claims)
         included = IncludedUserHandler(cache, self.queues, self.directory.mirror)
         self.informers[LLDAP_USER.kind].add_handler(included)
         self.secrets.add_handler(SecretHandler(cache, self.queues))
@@ -433,6 +438,7 @@ class Operator:
             uninstalling=self._guard.seems_uninstalling,
             sweep=self.reconcilers.sweeper.reconcile,
             end_grants=self.reconcilers.ended_grants.reconcile,
+            end_claims=self._claims.reconcile,
         )
         measured = self._deps.metrics.reconcile.measured
         return {

@@ -20,6 +20,8 @@ AFTER_UNINSTALL_SECONDS = 30.0
 RECYCLE_BIN_NAMESPACE = "recycle.bin"
 # The pseudo-namespace for accounts that have to leave a group although no object is left.
 ENDED_GRANTS_NAMESPACE = "ended.grants"
+# The pseudo-namespace for writes of managedFields. The rest of such a key is `namespace/name`.
+SHARED_CLAIMS_NAMESPACE = "shared.claims"
 
 C = TypeVar("C")
 
@@ -50,6 +52,8 @@ class Dispatcher(Generic[C]):
     """Reconciles an account or group in the recycle bin, given its kind and its id in lldap."""
     end_grants: Callable[[str], Result]
     """Removes an account without an object from the groups whose grants have ended."""
+    end_claims: Callable[[Kind, str], Result]
+    """Ends the shared claims in the managedFields of the object with this kind and key."""
 
     def reconcile(self, kind: Kind, key: str) -> Result:
         """Reconcile the object or lldap entry that `key` (`namespace/name`) refers to."""
@@ -60,6 +64,8 @@ class Dispatcher(Generic[C]):
         if namespace == ENDED_GRANTS_NAMESPACE:
             with password_scope():
                 return self.end_grants(name)
+        if namespace == SHARED_CLAIMS_NAMESPACE:
+            return self.end_claims(kind, name)
         resource = self.get(kind, namespace, name)
         if resource is None:
             return self._not_found(kind, key)

@@ -7,6 +7,7 @@ that package builds its reconciler. The other packages hold shared code:
 - `login` sets passwords, and locks disabled accounts out.
 - `recyclebin` keeps the entries of deleted objects for a while, so that they can be restored.
 - `unapplied` adds to the status of an unready object which changes have not reached lldap.
+- `sharedclaims.py` lets an apply remove a list entry that was also set with `kubectl edit`.
 - `common` has the locks, the access to lldap and the deletion steps that all kinds use.
 
 For example, a person changes `spec.email` of the LldapUser alice. `Reconcilers.choose` selects the

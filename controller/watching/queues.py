@@ -43,7 +43,9 @@ PRIORITY_WAITED = -50
 A key that keeps failing is also retried at this priority, unless its priority was already lower.
 """
 PRIORITY_LISTED = -100
-"""The lowest priority, for work such as reconciling all objects at startup or at a resync."""
+"""The priority of work such as reconciling all objects at startup or at a resync."""
+PRIORITY_LAST = -150
+"""The priority of writes of managedFields. It is the lowest, as any reconcile may end access."""
 
 RESERVE = 8
 """One in this many workers is kept free for urgent keys (PRIORITY_CHANGED or higher).

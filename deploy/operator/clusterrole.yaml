@@ -7,7 +7,8 @@ metadata:
 rules:
   - apiGroups: [lldap-operator.lukidoescode.com]
     resources: [lldapusers, lldapgroups, lldapmemberships, lldapattributeschemas]
-    # `patch` is for the finalizer. The admission policies recognise an operator by `operate`.
+    # `patch` is for the finalizer and managedFields. The admission policies recognise an operator
+    # by `operate`.
     verbs: [get, list, watch, patch, operate]
   # The operator generates an LldapMembership for each name in an LldapUser's spec.groups.
   - apiGroups: [lldap-operator.lukidoescode.com]

@@ -16,6 +16,8 @@ ALLOWED = {
     "needs Linux": "the tests also run on macOS",
     "needs pgrep": "a small container may lack it",
     "needs kubectl on PATH": "none of the locked packages brings it",
+    "needs Helm 3 (set HELM3)": "`make tools` brings only Helm 4",
+    "needs Helm 4 (set HELM4)": "the Helm on PATH may be version 3",
     "needs the right to mount in a namespace of its own (unshare)": "a container may forbid it",
     "needs real lldap servers (LLDAP_SERVERS)": "the project neither brings nor builds them",
     "needs lldap 0.6.3 (LLDAP_SERVERS)": "the folder may have only other versions",

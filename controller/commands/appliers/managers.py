@@ -136,13 +136,18 @@ def likeliest_appliers(live: Object, manifest: Object) -> list[Applier]:
     if len(appliers) < 2:
         return appliers or [Applier(m) for m in Method if m is not Method.HELM_3]
     wanted = set(_leaves(manifest["spec"]))
+    server_side = [each for each in field_managers(live) if each["operation"] == "Apply"]
 
     def count_shared(applier: Applier) -> int:
         if applier.method is Method.CLIENT_SIDE:
             return len(wanted.intersection(_leaves(mapping_in(last_applied(live), "spec"))))
         owned = mapping_in(fields_of(applier.entry or {}), "f:spec")
+        # The operator ends Helm 3's claims on the entries that a server-side apply owns too, so
+        # Helm 3 may have written any of these entries.
+        also = server_side if applier.method is Method.HELM_3 else []
         return sum(
-            f"f:{name}" in owned and (key is None or key in owned_entries(owned[f"f:{name}"]))
+            (f"f:{name}" in owned and (key is None or key in owned_entries(owned[f"f:{name}"])))
+            or key in entries_owned_by(also, name)
             for name, key in wanted
         )
 

@@ -1,4 +1,4 @@
-"""Finds the list entries, such as a name in spec.groups, that outlast their removal from a file."""
+"""Finds the list entries, such as a name in spec.groups, that stay although no file has them."""
 
 from controller.api.commands import object_command
 from controller.commands.appliers.applied import find_unapplied_entries
@@ -10,8 +10,8 @@ from controller.harness import Resource
 def check_unapplied_entries(objects: list[Resource], findings: DoctorFindings) -> None:
     """Report each list entry that no applied manifest has, and that the next apply will keep.
 
-    For example, an admin added a group with `kubectl edit`. The field manager `kubectl-edit` then
-    owns that name, so the person stays in the group whatever the manifest says.
+    For example, an admin added a group with `kubectl edit`, and no file has had it since. Only the
+    field manager `kubectl-edit` owns that name, so an apply leaves the person in the group.
     """
     for each in objects:
         for name, entries in find_unapplied_entries(each.raw).items():

@@ -26,6 +26,7 @@ from controller.commands.appliers.merging import METADATA, kept_entries, merge_r
 from controller.commands.plan.clustercopy import merge_patch
 from controller.commands.reading.files import mapping_in
 from controller.harness import Object, Resource
+from controller.kubernetes.managedfields import without_shared_claims
 from controller.kubernetes.resource import instance_of
 
 # These annotations trigger an action when they get a new value. Removing them triggers nothing, so
@@ -47,6 +48,8 @@ class Applied:
     """The fields for which server-side apply fails without --force-conflicts."""
     kept: dict[str, list[str]] = field(default_factory=dict)
     """The entries that the manifest lacks and that certainly stay, by the name of their list."""
+    kept_for_now: dict[str, list[str]] = field(default_factory=dict)
+    """The entries of `kept` that stay only until a running operator has ended shared claims."""
 
 
 def apply_manifest(kind: Kind, manifest: Object, live: Object | None) -> Applied:
@@ -59,18 +62,33 @@ def apply_manifest(kind: Kind, manifest: Object, live: Object | None) -> Applied
         return Applied({**manifest, "spec": read_object(kind.spec, manifest["spec"], "spec")})
     appliers = likeliest_appliers(live, manifest)
     now = _essence(kind, live, strict=False)
-    outcomes = [
-        _essence(kind, outcome, strict=True)
-        for applier in appliers
-        for outcome in merge_results(applier, manifest, live)
-    ]
+    outcomes = [_essence(kind, each, strict=True) for each in _results(appliers, manifest, live)]
     uncertain: list[str] = []
     agreed = _agreed(now, outcomes, "", uncertain)
     combined = _combined(live, manifest, agreed, now)
-    applied = Applied(combined, uncertain, kept=kept_entries(manifest, outcomes))
+    kept = kept_entries(manifest, outcomes)
+    applied = Applied(combined, uncertain, kept=kept, kept_for_now=_for_now(kept, manifest, live))
     if len(appliers) == 1 and len(field_managers(live)) > 1:
         _add_remarks(applied, appliers[0], manifest, live)
     return applied
+
+
+def _for_now(kept: dict[str, list[str]], manifest: Object, live: Object) -> dict[str, list[str]]:
+    """Return the `kept` entries that may go once the operator has ended the shared claims.
+
+    The plan cannot know whether the operator or the apply comes first, so it assumes that the
+    entries stay.
+    """
+    managers = without_shared_claims(live, instance_of(live)) if kept else None
+    if managers is None:
+        return {}
+    later = live | {"metadata": live["metadata"] | {"managedFields": managers}}
+    lasting = kept_entries(manifest, _results(likeliest_appliers(later, manifest), manifest, later))
+    return {name: [e for e in kept[name] if e not in lasting.get(name, ())] for name in kept}
+
+
+def _results(appliers: Sequence[Applier], manifest: Object, live: Object) -> list[Object]:
+    return [result for each in appliers for result in merge_results(each, manifest, live)]
 
 
 def refused_changes(kind: Kind, old: Object, new: Object) -> Iterator[tuple[str, str]]:

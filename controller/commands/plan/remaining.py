@@ -48,14 +48,23 @@ def describe_remaining_access(
 
 
 def _kept_entries(staging: Staging) -> Iterator[_Warning]:
-    for (kind, key), lists in sorted(staging.kept.items()):
-        for name, entries in lists.items():
-            text = (
-                f"applying will not remove these entries from spec.{name} of {kind} {key}, "
-                f"although its file lacks them: {join_names(entries)}. Add each entry to the file, "
-                f"or remove the entry with {object_command('edit', kind, key)}"
-            )
-            yield _Warning(text, entries)
+    for (kind, key), applied in sorted(staging.with_kept_entries.items()):
+        for name, entries in applied.kept.items():
+            start = f"applying will not remove these entries from spec.{name} of {kind} {key}"
+            for_now = applied.kept_for_now.get(name, [])
+            if for_now:
+                text = (
+                    f"{start} until the operator has updated the object's managedFields: "
+                    f"{join_names(for_now)}. Check that the operator runs, and plan again before "
+                    "you apply"
+                )
+                yield _Warning(text, for_now)
+            if lasting := [each for each in entries if each not in for_now]:
+                text = (
+                    f"{start}, although its file lacks them: {join_names(lasting)}. Add each entry "
+                    f"to the file, or remove the entry with {object_command('edit', kind, key)}"
+                )
+                yield _Warning(text, lasting)
 
 
 def _kept_memberships(

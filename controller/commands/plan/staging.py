@@ -47,8 +47,8 @@ class Staging:
         self.cluster = self.secrets.cluster
         self.before: dict[ObjectId, Object] = {}
         self.declared: dict[ObjectId, Object] = {}
-        self.kept: dict[ObjectId, dict[str, list[str]]] = {}
-        """The list entries that an object keeps although its manifest lacks them, by list."""
+        self.with_kept_entries: dict[ObjectId, Applied] = {}
+        """The results for the objects that keep list entries which their manifests lack."""
         self.with_unknown_groups: set[ObjectId] = set()
         """The LldapUsers whose manifest has a variable in spec.groups."""
         self.pruned: set[ObjectId] = set()
@@ -242,7 +242,8 @@ class Staging:
             self._notes.add(f"what objects of {where} do: this operator does not serve them")
             return
         self._note_doubts(file, applied)
-        self.kept[kind.kind, new.key] = applied.kept
+        if applied.kept:
+            self.with_kept_entries[kind.kind, new.key] = applied
         self.declared[kind.kind, new.key] = self.cluster.put(_slim(new.raw))
 
     def _leave_out(self, file: FileObject, why: str = "") -> None:

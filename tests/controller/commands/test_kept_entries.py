@@ -4,6 +4,7 @@ import json
 
 import pytest
 
+from controller.api import PAUSED_ANNOTATION
 from controller.commands.appliers.applied import find_unapplied_entries
 from controller.commands.appliers.managers import FLUX, LAST_APPLIED
 from controller.commands.plan.formats import MAX_REMAINING_ACCESS
@@ -102,8 +103,59 @@ def test_plan_and_doctor_name_entry_that_was_added_with_kubectl_edit(
     assert plan(bed, [whole]) == NOTHING_TO_DO
     apply(bed, [whole])
     assert doctor(bed) == HEALTHY
-    # The edit still owns the entry, so taking the entry out of the file again has no effect.
-    assert len(warnings(bed, [body])) == 1
+    # The operator has ended the edit's claim, so the entry now goes when the file drops it.
+    assert warnings(bed, [body]) == []
+    apply(bed, [body])
+    assert entry not in str(bed.get(kind, own, "people")["spec"])
+    assert (plan(bed, [body]), doctor(bed)) == (NOTHING_TO_DO, HEALTHY)
+
+
+def share_payroll(bed, body=IDA):
+    """Let kubectl edit and an apply both own the group, without running the operator."""
+    apply(bed, [body])
+    edit(bed, body, **BOTH)
+    appliers.server_side(bed, with_spec(body, **BOTH), "kubectl")
+
+
+@pytest.mark.parametrize("is_running", [True, False], ids=["running", "stopped"])
+def test_plan_is_true_of_apply_before_and_after_the_operator_ends_a_shared_claim(bed, is_running):
+    share_payroll(bed)
+    assert lines(bed, [IDA]) == [
+        (
+            "warning: applying will not remove these entries from spec.groups of LldapUser "
+            "people/ida until the operator has updated the object's managedFields: payroll. Check "
+            "that the operator runs, and plan again before you apply"
+        ),
+        "nothing to do",
+    ]
+    if is_running:
+        bed.settle()
+        assert lines(bed, [IDA])[:-1] == ["~ ida leaves payroll"]
+    apply(bed, [IDA])
+    assert ("ida" in Directory(bed).members("payroll")) != is_running
+    assert ("has payroll in spec.groups" in doctor(bed)[1]) != is_running
+
+
+def test_plan_warns_separately_of_shared_entry_and_entry_that_no_file_had(bed):
+    share_payroll(bed)
+    appliers.patch(bed, IDA, {"spec": {"groups": [*BOTH["groups"], "wiki"]}})
+    for_now, lasting = warnings(bed, [IDA])
+    assert "managedFields: payroll. Check" in for_now
+    assert "lacks them: wiki. Add" in lasting
+
+
+def test_plan_does_not_count_on_the_operator_for_shared_entry_of_paused_object(bed):
+    body = annotated(IDA, {PAUSED_ANNOTATION: "true"})
+    share_payroll(bed, body)
+    (warning,) = warnings(bed, [body])
+    assert "lacks them: payroll." in warning
+
+
+def test_plan_still_counts_helm_3_as_possible_tool_after_its_claims_have_ended(bed):
+    body = with_spec(IDA, firstName="Ida")
+    appliers.helm_3(bed, None, body)
+    apply(bed, [body])
+    assert lines(bed, [IDA])[0].startswith("unknown: whether applying changes spec.firstName")
 
 
 def created_then_applied(bed):

@@ -1,4 +1,4 @@
-"""Takes a group out of a file in three ways that keep the access, and follows the printed advice.
+"""Takes a group out of a file in several ways, and follows the advice if the access stays.
 
 The API server, kubectl and lldap are real. The first test has the README's installation and no
 plugin, and the second has the setup for one admin.
@@ -11,6 +11,7 @@ import yaml
 
 from tests.e2e.reallldap.admin import admin_of_new_cluster, needs_lldap
 from tests.support.appliers import choose_editor
+from tests.support.envtest import wait_until
 from tests.support.manifestfiles import group, membership, user
 
 pytestmark = [needs_lldap, pytest.mark.slow, pytest.mark.envtest]
@@ -26,12 +27,23 @@ def person(name, *groups):
     return user(name, "people", groups=list(groups))
 
 
+def remove_edited_group_that_the_file_had_too(admin):
+    admin.apply(person("eva", "office"))
+    admin.type(choose_editor("- office", "- office\n  - payroll"))
+    admin.type("kubectl -n people edit lldapuser eva")
+    admin.apply(person("eva", "office", "payroll"))
+    admin.wait_for_members("payroll", "eva")
+    admin.save(person("eva", "office"))
+    wait_until(lambda: "leaves payroll" in admin.plan(), "the operator has ended the claim", 60)
+    admin.apply(person("eva", "office"))
+    admin.wait_for_members("payroll")
+    admin.assert_both_commands_are_silent()
+
+
 def remove_group_that_kubectl_edit_added(admin):
     admin.apply(person("clerk", "office"))
     admin.type(choose_editor("- office", "- office\n  - payroll"))
     admin.type("kubectl -n people edit lldapuser clerk")
-    admin.apply(person("clerk", "office", "payroll"))
-    admin.assert_both_commands_are_silent()
     admin.apply(person("clerk", "office"))
     admin.wait_for_members("payroll", "clerk")
     assert re.search("payroll +spec.groups", admin.why("clerk"))
@@ -104,6 +116,7 @@ def remove_group_before_the_adoption(admin, flags):
 
 def remove_groups(admin, adopt_flags):
     admin.apply(group("office", "people"), group("payroll", "people"))
+    remove_edited_group_that_the_file_had_too(admin)
     remove_group_that_kubectl_edit_added(admin)
     remove_group_that_kubectl_create_added(admin)
     remove_group_that_a_membership_gives_too(admin)
