@@ -23,6 +23,12 @@ INSTANCE_MAX_LENGTH: Final = 40
 # An instance name must be a DNS label of at most INSTANCE_MAX_LENGTH characters.
 INSTANCE_PATTERN: Final = "^[a-z0-9]([a-z0-9-]{0,38}[a-z0-9])?$"
 
+# Argo CD and Helm write the first two annotations on the objects that they apply. Helm does not
+# delete an object whose third annotation says "keep".
+ARGO_CD_ANNOTATION: Final = "argocd.argoproj.io/tracking-id"
+HELM_RELEASE_ANNOTATION: Final = "meta.helm.sh/release-name"
+HELM_POLICY_ANNOTATION: Final = "helm.sh/resource-policy"
+
 BUILT_IN_ANNOTATION: Final = "lldap-resources-operator.lukidoescode.com/built-in"
 DRY_RUN_ANNOTATION: Final = f"{GROUP}/dry-run"
 PAUSED_ANNOTATION: Final = f"{GROUP}/paused"

@@ -240,8 +240,10 @@ class Reason(enum.StrEnum):
             "Leave the group out, or use another account. An admin can add the namespace to "
             "`spec.allowedNamespaces` of the built-in group's LldapGroup, but anyone who may write "
             "lldap objects there then gets that group's rights, such as those of an admin. "
-            "No object can manage the operator's own account. To finish a deletion, remove the "
-            "person from the built-in group in lldap, or set `deletionPolicy: Retain`."
+            "No object can manage the operator's own account. If the object is Terminating, "
+            "allowing the namespace finishes its deletion, and so does removing the person from "
+            "the built-in group in lldap. To keep the account or membership, first set "
+            "`deletionPolicy: Retain`."
         ),
         (LLDAP_USER, LLDAP_MEMBERSHIP),
     )

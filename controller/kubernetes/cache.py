@@ -20,7 +20,10 @@ from controller.api import (
 from controller.api.names import (
     ACCOUNT_ANNOTATION,
     API_VERSION,
+    ARGO_CD_ANNOTATION,
     FIELD_MANAGER,
+    HELM_POLICY_ANNOTATION,
+    HELM_RELEASE_ANNOTATION,
     RECREATE_ANNOTATION,
     RESET_PASSWORD_ANNOTATION,
     SECRET_NAME_ANNOTATION,
@@ -42,6 +45,12 @@ OUR_ANNOTATIONS: Final = (
     RECREATE_ANNOTATION,
     RESET_PASSWORD_ANNOTATION,
     SUCCESSOR_ANNOTATION,
+)
+_KEPT_ANNOTATIONS: Final = (
+    *OUR_ANNOTATIONS,
+    ARGO_CD_ANNOTATION,
+    HELM_POLICY_ANNOTATION,
+    HELM_RELEASE_ANNOTATION,
 )
 
 _BALLAST: Final = frozenset({"managedFields", "annotations"})
@@ -68,6 +77,9 @@ DELETING = "deleting"
 # Indexes the objects that are neither Ready nor being deleted by the `loose_key` of each name and
 # e-mail address that they ask for in lldap. The index is small, because most objects are Ready.
 WAITING = "waiting"
+# Indexes the LldapUsers and LldapGroups that `helm uninstall` would still have to delete by
+# `namespace/release`.
+RELEASE = "release"
 # Indexes generated password Secrets by `namespace/instance/username`, and by the uid of the
 # LldapUser that their owner references name as the controller.
 ACCOUNT = "account"
@@ -176,6 +188,11 @@ class Cache:
         """Return the deleted objects that wait for the operator's finalizer."""
         return [Resource(o) for o in self._listers[kind.kind].by_index(DELETING, kind.finalizer)]
 
+    def has_objects_of_release(self, namespace: str, release: str) -> bool:
+        """Return whether uninstalling the Helm release would delete an LldapUser or LldapGroup."""
+        listers = (self._listers[kind.kind] for kind in (LLDAP_USER, LLDAP_GROUP))
+        return any(each.by_index(RELEASE, f"{namespace}/{release}") for each in listers)
+
     def generations(self, kind: Kind) -> dict[str, int]:
         """Return the generation of every cached object of the kind, by uid.
 
@@ -245,9 +262,9 @@ def stub_foreign(instance: str) -> Transform:
     """Return an informer transform that drops the fields which this operator does not read.
 
     An object of another instance is reduced to its identity and its instance label, unless this
-    instance still has to release it. Other objects lose managedFields and all annotations except
-    the operator's. That saves memory, because kubectl stores a copy of the whole object in an
-    annotation.
+    instance still has to release it. Other objects lose managedFields and the annotations that
+    the operator does not read. That saves memory, because kubectl stores a copy of the whole object
+    in an annotation.
     """
 
     def transform(obj: Object) -> Object:
@@ -260,13 +277,13 @@ def stub_foreign(instance: str) -> Transform:
 
 
 def _without_ballast(metadata: Object) -> Object:
-    """Return the metadata without managedFields and without the annotations of other tools.
+    """Return the metadata without managedFields and without the annotations that nothing reads.
 
     The result is a copy, because deleting keys from a dict does not free its memory.
     """
     kept = {k: v for k, v in metadata.items() if k not in _BALLAST}
     annotations = metadata.get("annotations") or {}
-    ours = {name: annotations[name] for name in OUR_ANNOTATIONS if name in annotations}
+    ours = {name: annotations[name] for name in _KEPT_ANNOTATIONS if name in annotations}
     return {**kept, "annotations": ours} if ours else kept
 
 
@@ -413,6 +430,14 @@ def _awaited_finalizers(obj: Object) -> Iterable[str]:
     return (metadata.get("finalizers") or ()) if "deletionTimestamp" in metadata else ()
 
 
+def _release(obj: Object) -> Iterable[str]:
+    metadata = obj["metadata"]
+    annotations = metadata.get("annotations") or {}
+    release = annotations.get(HELM_RELEASE_ANNOTATION)
+    is_done = "deletionTimestamp" in metadata or annotations.get(HELM_POLICY_ANNOTATION) == "keep"
+    return (f"{metadata['namespace']}/{release}",) if release and not is_done else ()
+
+
 def _schema(obj: Object) -> Iterable[str]:
     spec = _spec(obj)
     name = _text(spec.get("attributeName"))
@@ -449,6 +474,7 @@ _FUNCTIONS: dict[str, dict[str, IndexFunction]] = {
         SECRET: _secret,
         PREVIEWED: _previewed,
         ENDS: _ends,
+        RELEASE: _release,
         WAITING: _waiting("username", "email"),
         ATTRIBUTE: _attributes(Target.USER),
     },
@@ -456,6 +482,7 @@ _FUNCTIONS: dict[str, dict[str, IndexFunction]] = {
         TARGET: _field("displayName", group_key),
         ATTRIBUTE: _attributes(Target.GROUP),
         INCLUDED: included_names,
+        RELEASE: _release,
         WAITING: _waiting("displayName"),
     },
     LLDAP_MEMBERSHIP.kind: {

@@ -68,8 +68,9 @@ class Lifecycle:
     def step(self) -> None:
         """Try once to finish deleting each terminating namespace and CRD.
 
-        If an attempt fails, for example because a client deleted an object first, the next call
-        retries it.
+        Each call deletes the objects of only one kind in a namespace, because Kubernetes too takes
+        the kinds one after another. If an attempt fails, for example because a client deleted an
+        object first, the next call retries it.
         """
         for namespace in self._deleting(NAMESPACES):
             with suppress(errors.StatusError):
@@ -84,7 +85,12 @@ class Lifecycle:
     def _end_namespace(self, namespace: Object) -> None:
         name = meta(namespace)["name"]
         resources = {each.storage: each for each in self._served.all() if each.namespaced}
-        left = sum(self._delete_all(resource, name) for resource in resources.values())
+        left = 0
+        for _, each in sorted(resources.items()):
+            revision = self._store.revision
+            left += self._delete_all(each, name)
+            if self._store.revision != revision:
+                return
         if not left:
             resource = self._served.find("", "v1", NAMESPACES)
             assert resource is not None

@@ -8,9 +8,10 @@ MINUTE = 60
 
 
 def is_mass_loss(before, after):
-    """Return whether a namespace's fall from `before` to `after` objects is a mass deletion.
+    """Return whether a namespace's fall from `before` to `after` is a mass deletion.
 
-    The caller counts LldapUsers and LldapGroups, at two moments at most a minute apart.
+    Each is a Counter of the LldapUsers and LldapGroups by kind, at most a minute apart.
     """
-    lost = before - after
-    return lost >= 3 and 4 * lost >= before
+    lost = before.total() - after.total()
+    has_lost_kind = any(count >= 3 and not after[kind] for kind, count in before.items())
+    return has_lost_kind or (lost >= 3 and 4 * lost >= before.total())

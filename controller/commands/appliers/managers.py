@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from controller.api import FIELD_MANAGER
+from controller.api.names import ARGO_CD_ANNOTATION, HELM_POLICY_ANNOTATION, HELM_RELEASE_ANNOTATION
 from controller.commands.reading.files import mapping_in
 from controller.harness import Object
 
@@ -195,9 +196,9 @@ def application_of(live: Object) -> str:
     labels, notes = (mapping_in(live["metadata"], name) for name in ("labels", "annotations"))
     if name := labels.get(f"{FLUX}/name"):
         return f"Flux Kustomization {labels.get(f'{FLUX}/namespace')}/{name}"
-    if name := str(notes.get("argocd.argoproj.io/tracking-id", "")).partition(":")[0]:
+    if name := str(notes.get(ARGO_CD_ANNOTATION, "")).partition(":")[0]:
         return f"Argo CD Application {name}"
-    if name := notes.get("meta.helm.sh/release-name"):
+    if name := notes.get(HELM_RELEASE_ANNOTATION):
         return f"Helm release {notes.get('meta.helm.sh/release-namespace')}/{name}"
     if any(each["manager"] == _ARGO_CD_MANAGER for each in field_managers(live)):
         name = labels.get("argocd.argoproj.io/instance") or labels.get("app.kubernetes.io/instance")
@@ -226,4 +227,4 @@ def is_protected_from_pruning(live: Object) -> bool:
     if tool == "Argo":
         options = annotations.get("argocd.argoproj.io/sync-options")
         return "Prune=false" in map(str.strip, str(options).split(","))
-    return tool == "Helm" and annotations.get("helm.sh/resource-policy") == "keep"
+    return tool == "Helm" and annotations.get(HELM_POLICY_ANNOTATION) == "keep"

@@ -1,4 +1,4 @@
-"""Finds out whether an object's namespace is being deleted, which no wait may block for good."""
+"""Finds out whether an object's namespace is being deleted."""
 
 import threading
 
@@ -13,6 +13,14 @@ from informers import ApiFailure, StatusError, StatusKind
 
 NAMESPACE_CHECK_SECONDS = 15.0
 _PROBE = "namespace-check"
+_NO_ANSWER = frozenset(
+    {
+        StatusKind.INTERCEPTED,
+        StatusKind.SERVER_FAULT,
+        StatusKind.TOO_MANY_REQUESTS,
+        StatusKind.UNAUTHORIZED,
+    }
+)
 
 
 class NamespaceCheck:
@@ -59,18 +67,19 @@ class NamespaceCheck:
             now = self._clock.monotonic()
             self._next_checks = {name: due for name, due in self._next_checks.items() if due > now}
             if namespace not in self._next_checks:
-                if self._is_terminating(namespace):
+                if self.is_terminating(namespace):
                     return None
                 now = self._clock.monotonic()
                 self._next_checks[namespace] = now + NAMESPACE_CHECK_SECONDS
             return self._next_checks[namespace] - now
 
-    def _is_terminating(self, namespace: str) -> bool:
-        """Return whether the API server says that the namespace is being deleted.
+    def is_terminating(self, namespace: str) -> bool | None:
+        """Ask the API server whether the namespace is being deleted. None means no answer.
 
         The operator usually has no permission to read that namespace. It may create
         LldapMemberships there, and the API server refuses a dry run of that with the cause
-        NamespaceTerminating. Any other response counts as False, so the deletion goes on waiting.
+        NamespaceTerminating. It checks that before the admission policies, so any other refusal
+        counts as False.
         """
         membership = {
             "apiVersion": API_VERSION,
@@ -80,6 +89,10 @@ class NamespaceCheck:
         }
         try:
             self._kube.admit(LLDAP_MEMBERSHIP.kind, namespace, membership)
-        except ApiFailure as error:
-            return isinstance(error, StatusError) and error.kind is StatusKind.NAMESPACE_TERMINATING
+        except StatusError as error:
+            if error.kind in _NO_ANSWER:
+                return None
+            return error.kind is StatusKind.NAMESPACE_TERMINATING
+        except ApiFailure:
+            return None
         return False

@@ -72,6 +72,11 @@ class DeletionFacts:
     """Whether LLDAP_RECYCLE_BIN_SECONDS sends every deleted account or group to the recycle bin."""
     is_mass_deletion: bool = False
     """Whether that variable is not set, and the object was deleted together with many others."""
+    moved_to: Resource | None = None
+    """An LldapUser of another namespace that seems to be for the same person, or None.
+
+    It is also None if that variable is set.
+    """
     unsettled_seconds: float = 0.0
     """How long it may still take to know `is_mass_deletion`, because more deletions may follow."""
 
@@ -94,6 +99,8 @@ class Deletion:
     """The paused or dry-run objects that the deletion has to wait for."""
     unsettled_seconds: float = 0.0
     """How long a final deletion has to wait before it is decided again."""
+    why_recycled: str = ""
+    """A phrase that says why the entry goes to the recycle bin, if not every entry does."""
     waits_for_admin: str = ""
     """The message with which the object stays Terminating until an admin acts, or ""."""
 
@@ -116,9 +123,10 @@ def decide_deletion(facts: DeletionFacts) -> Deletion:
     if facts.retains:
         description = f"keep {name} for {facts.invitation.key}" if facts.invitation else leave
         return Deletion(entry, DeletionAction.RETAIN, description)
+    why_recycled = _why_recycled(facts)
     action, description = (
         (DeletionAction.RECYCLE, f"move {name} to the recycle bin")
-        if facts.has_recycle_bin or facts.is_mass_deletion
+        if facts.has_recycle_bin or why_recycled
         else (DeletionAction.DELETE, f"delete {name}")
     )
     waits_for = facts.suspended_successors
@@ -128,13 +136,23 @@ def decide_deletion(facts: DeletionFacts) -> Deletion:
         _waiting(waits_for) or description,
         waits_for=waits_for,
         unsettled_seconds=facts.unsettled_seconds,
+        why_recycled=why_recycled,
     )
+
+
+def _why_recycled(facts: DeletionFacts) -> str:
+    if facts.is_mass_deletion:
+        return " as part of a mass deletion"
+    if other := facts.moved_to:
+        return f", because {other.kind} {other.key} has the same username and e-mail address"
+    return ""
 
 
 def _protect(facts: DeletionFacts, leave: str) -> Deletion:
     """Keep an account that a built-in group protects, and wait if its object would delete it.
 
-    Without the wait, kubectl would report the deletion of an admin who can still log in.
+    Without the wait, kubectl would report the deletion of an admin who can still log in. A mass
+    deletion does not wait, because applying the files again could not undo a waiting deletion.
     """
     name = describe_entry(facts.entry)
     groups = ", ".join(facts.protecting_groups)
@@ -142,7 +160,7 @@ def _protect(facts: DeletionFacts, leave: str) -> Deletion:
     refusal = f"it {why}. To end its login, {webui.delete_entry('Users', 'it')}"
     description = leave
     message = ""
-    if not facts.retains and facts.successor is None:
+    if not (facts.retains or facts.successor or facts.is_mass_deletion):
         description = f"wait until {name} is no longer in {groups}"
         message = (
             f"{name} {why}, so its login stays as it is. To delete the account, "
@@ -155,6 +173,7 @@ def _protect(facts: DeletionFacts, leave: str) -> Deletion:
         _waiting(facts.suspended_groups) or description,
         refusal=(Reason.PROTECTED_ACCOUNT, refusal),
         waits_for=facts.suspended_groups,
+        unsettled_seconds=facts.unsettled_seconds if message else 0.0,
         waits_for_admin=message,
     )
 

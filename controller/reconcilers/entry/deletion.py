@@ -7,15 +7,16 @@ from dataclasses import dataclass, replace
 from controller.access.cacheview import CacheView
 from controller.access.privileges import may_write, protecting_groups
 from controller.access.specs import says_retain
-from controller.api import DeletionPolicy
+from controller.api import LLDAP_USER, DeletionPolicy
 from controller.api.reasons import Reason
 from controller.configuration.settings import Settings
 from controller.harness import Resource, StaleObject, fail, reread, seconds_since
 from controller.harness.finalizers import TooEarly
 from controller.kubernetes.client import Kube
 from controller.kubernetes.resource import can_inherit, deleted_at, is_suspended
+from controller.login.record import ENFORCING, policy_of
 from controller.ownership.adoption import AdoptionState
-from controller.ownership.entries import Entry, describe_entry, is_built_in, kind_of
+from controller.ownership.entries import Entry, describe_entry, is_built_in, kind_of, lldap_name_of
 from controller.ownership.ownerattribute import OwnerOrigin
 from controller.ownership.ownership import Ownership
 from controller.ownership.pending import MadeAccount, PendingStatuses
@@ -42,6 +43,7 @@ from controller.reconcilers.recyclebin.hold import Hold
 from controller.reconcilers.recyclebin.recyclebin import RecycleBin
 from controller.telemetry.events import EventReason
 from lldap import Group, Refused, User
+from lldap.names import email_key
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -218,8 +220,24 @@ class EntryDeletion:
             says_retain=says_retain(resource),
             has_recycle_bin=bool(self.settings.recycle_bin_seconds),
             is_mass_deletion=is_mass_deletion,
+            moved_to=self._moved_to(view, resource),
             unsettled_seconds=unsettled_seconds,
         )
+
+    def _moved_to(self, view: CacheView, resource: Resource) -> Resource | None:
+        """Return an LldapUser of another namespace that waits for this person's account.
+
+        An object that sets the password itself would gain nothing from the old password.
+        """
+        if not self.settings.recycles_mass_deletions or kind_of(resource) is not LLDAP_USER:
+            return None
+        address = email_key(str(resource.spec.get("email")))
+        for other in view.cache.active_by_lldap_name(LLDAP_USER, lldap_name_of(resource)):
+            is_elsewhere = other.namespace != resource.namespace and not other.deleting
+            is_same_person = email_key(str(other.spec.get("email"))) == address
+            if is_elsewhere and is_same_person and policy_of(other) not in ENFORCING:
+                return other
+        return None
 
     def wait_for_turn(self, resource: Resource, deletion: Deletion) -> None:
         """Raise a ReasonedError with reason Deleting if the entry may not be deleted in lldap yet.
@@ -272,7 +290,7 @@ class EntryDeletion:
         if deletion.action is DeletionAction.DELETE:
             self._delete(resource, entry)
         elif deletion.action is DeletionAction.RECYCLE:
-            self._recycle(resource, entry)
+            self._recycle(resource, entry, deletion.why_recycled)
         elif recycle_state(entry):
             # An earlier attempt may have moved the entry to the recycle bin. If lldap's response
             # was lost, that attempt did not enqueue the entry, so enqueue it now.
@@ -331,7 +349,7 @@ class EntryDeletion:
                 resource, EventReason.DELETED, f"{label} was deleted in lldap"
             )
 
-    def _recycle(self, resource: Resource, entry: Entry) -> None:
+    def _recycle(self, resource: Resource, entry: Entry, why: str) -> None:
         loss = self.bin.describe_loss(entry, "after the deletion delay")
         raise_if_successor_suspended(
             describe_entry(entry), self.transfers.successor_candidates(resource, entry), loss
@@ -340,7 +358,8 @@ class EntryDeletion:
         origin = self.ownership.origin(resource, entry) or OwnerOrigin.ADOPTED
         owner_attr = self.ownership.new_owner_attribute(resource, origin)
         successor = self.live_successors.named_key(resource)
-        put = self.bin.put(resource, entry, owner_attr, successor, self._managed(resource, entry))
+        managed = self._managed(resource, entry)
+        put = self.bin.put(resource, entry, owner_attr, successor, managed, why=why)
         self.delayed.warn_once(put)
         self.hold.enqueue_deleted_with(resource)
 

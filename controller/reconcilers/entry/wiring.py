@@ -103,6 +103,7 @@ def build_entry_dependencies(
             settings,
             cache=deps.cache,
             kube=deps.kube,
+            namespace_check=deps.namespaces,
             ownership=ownership,
             queues=deps.queues,
             clock=deps.clock,

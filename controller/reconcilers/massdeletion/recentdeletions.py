@@ -7,11 +7,13 @@ deletions that are already final leave no trace.
 
 import math
 import threading
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from itertools import islice
 from typing import Final
 
 from controller.api import LLDAP_GROUP, LLDAP_USER, DeletionPolicy
+from controller.api.names import ARGO_CD_ANNOTATION, HELM_RELEASE_ANNOTATION
 from controller.api.shared import parse_expiry
 from controller.configuration.settings import Settings
 from controller.harness import Object, Resource, Service
@@ -25,6 +27,7 @@ from controller.ownership.ownership import Ownership
 from controller.ownership.recyclestate import lldap_name_in_bin, recycle_state
 from controller.process.clock import Clock
 from controller.reconcilers.common.locks import KeyedLocks
+from controller.reconcilers.common.namespaces import NamespaceCheck
 from controller.reconcilers.massdeletion.shrinking import (
     FEWEST_OBJECTS,
     WINDOW_SECONDS,
@@ -33,7 +36,6 @@ from controller.reconcilers.massdeletion.shrinking import (
 )
 from controller.reconcilers.massdeletion.wait import (
     LONGEST_WAIT_SECONDS,
-    QUIET_SECONDS,
     end_of_wait,
 )
 from controller.watching.queues import PRIORITY_CHANGED, PRIORITY_WAITED, Queues
@@ -55,6 +57,11 @@ class _Deletion:
     lifetime: Lifetime
     seen_at: float
     """The monotonic time at which this process learnt of the deletion."""
+    is_of_argo_cd: bool = False
+    release: str = ""
+    """The name of the object's Helm release, or "" if it has none."""
+    uninstalled_at: float | None = None
+    """The monotonic time at which that release was seen without a living object."""
     is_terminating: bool = True
     is_retained: bool = False
     is_mass: bool = False
@@ -68,12 +75,17 @@ class _Deletion:
 class _Namespace:
     deletions: dict[str, _Deletion] = field(default_factory=dict)
     """The deletions by the uid of their object."""
-    names: dict[tuple[str, str], str] = field(default_factory=dict)
-    """The metadata.name of these deleted objects, by their kind and their name in lldap."""
     last_seen_at: float = -math.inf
-    renamed_at: float = -math.inf
     counted_at: float = -math.inf
     listed_at: float = -math.inf
+
+    def end_of_wait(self, deletion: _Deletion) -> float:
+        return end_of_wait(
+            deletion.seen_at,
+            self.last_seen_at,
+            is_of_argo_cd=deletion.is_of_argo_cd,
+            uninstalled_at=deletion.uninstalled_at,
+        )
 
 
 class RecentDeletions:
@@ -88,6 +100,7 @@ class RecentDeletions:
         *,
         cache: Cache,
         kube: Kube,
+        namespace_check: NamespaceCheck,
         ownership: Ownership,
         queues: Queues,
         clock: Clock,
@@ -95,6 +108,7 @@ class RecentDeletions:
         self._settings = settings
         self._cache = cache
         self._kube = kube
+        self._namespace_check = namespace_check
         self._ownership = ownership
         self._queues = queues
         self._clock = clock
@@ -111,18 +125,9 @@ class RecentDeletions:
     # --- learning of deletions -------------------------------------------------------------
 
     def on_add(self, obj: Object, initial: bool) -> None:
-        """Record the object if it is Terminating, or extend the wait if it renames a deleted one.
-
-        Argo CD prunes all renamed objects first, and can take several seconds to create the new
-        ones. The last of them would otherwise come too late to take its account over.
-        """
+        """Record the object if it is Terminating."""
+        del initial
         self.on_update(obj, obj)
-        new = Resource(obj)
-        with self._lock:
-            if not initial and (namespace := self._namespaces.get(new.namespace)):
-                old_name = namespace.names.get((new.kind, lldap_name_of(new)), new.name)
-                if old_name != new.name:
-                    namespace.renamed_at = self._clock.monotonic()
 
     def on_update(self, old: Object, new: Object) -> None:
         """Record the object if it is Terminating."""
@@ -185,9 +190,13 @@ class RecentDeletions:
         namespace = self._namespaces.setdefault(resource.namespace, _Namespace())
         if (deletion := namespace.deletions.get(resource.uid)) is None:
             namespace.last_seen_at = self._clock.monotonic()
-            deletion = _Deletion(_lifetime(resource), namespace.last_seen_at)
+            deletion = _Deletion(
+                _lifetime(resource),
+                namespace.last_seen_at,
+                is_of_argo_cd=ARGO_CD_ANNOTATION in resource.annotations,
+                release=resource.annotations.get(HELM_RELEASE_ANNOTATION, ""),
+            )
             namespace.deletions[resource.uid] = deletion
-            namespace.names[resource.kind, deletion.lifetime.lldap_name] = resource.name
         policy = self._ownership.deletion_policy(resource, None)
         deletion.is_retained = policy is DeletionPolicy.RETAIN
         return deletion
@@ -211,9 +220,7 @@ class RecentDeletions:
                 if now < each.seen_at + _MEMORY_SECONDS
                 or any(abs(each.lifetime.deleted - other) <= WINDOW_SECONDS for other in waiting)
             }
-            kept = [each.lifetime for each in namespace.deletions.values()]
-            namespace.names = {(each.kind, each.lldap_name): each.name for each in kept}
-            if not kept:
+            if not namespace.deletions:
                 del self._namespaces[name]
 
     # --- deciding --------------------------------------------------------------------------
@@ -236,9 +243,10 @@ class RecentDeletions:
     def confirm(self, resource: Resource) -> bool:
         """Return whether the API server confirms that the informer cache has missed nothing.
 
-        Call this before a final deletion, because a namespace also seems quiet if a watch has
-        stalled in the middle of a prune or rename. The deletions that the API server has are
-        recorded, so call `judge` again afterwards. Errors of the REST client are raised.
+        Call this before a final deletion. A namespace also seems quiet if a watch has stalled in
+        the middle of a prune or rename, or while Kubernetes empties the namespace one kind at a
+        time. The API server's answers are recorded, so call `judge` again afterwards. Errors of
+        the REST client are raised.
         """
         with self._listing.hold([("namespace", resource.namespace)]):
             with self._lock:
@@ -247,45 +255,58 @@ class RecentDeletions:
                 namespace = self._namespaces[resource.namespace]
             now = self._clock.monotonic()
             if not deletion.is_confirmed and now >= namespace.listed_at + _COUNT_SECONDS:
-                listed = self._list(resource.namespace)
-                with self._lock:
-                    self._compare_locked(namespace, listed, now)
+                self._ask_api_server(resource.namespace, namespace, deletion, now)
             return deletion.is_confirmed
 
-    def _list(self, namespace: str) -> list[Resource]:
+    def _ask_api_server(
+        self, name: str, namespace: _Namespace, deletion: _Deletion, now: float
+    ) -> None:
+        """Confirm the deletions whose wait was over at `now`, and which have no unseen successor.
+
+        A listed deletion that was unknown starts the wait again. If the namespace is being deleted
+        and had at least FEWEST_OBJECTS, its deletions are a mass deletion. If the API server does
+        not say whether it is, only the deletions that have waited for the longest time are
+        confirmed, because a broken admission webhook must not keep a leaver's access.
+        """
+        with self._lock:
+            together = _together(namespace, deletion)
+            living = list(islice(self._living_locked(name), FEWEST_OBJECTS))
+        objects = (*living, *(each.lifetime for each in together))
+        has_enough = len({each.manifest for each in objects}) >= FEWEST_OBJECTS
+        is_terminating = has_enough and self._namespace_check.is_terminating(name)
+        listed = self._list(name)
+        with self._lock:
+            known = len(namespace.deletions)
+            unseen = set()
+            for each in listed or ():
+                self._record_locked(each)
+                if not (each.deleting or self._cache.get(kind_of(each), name, each.name)):
+                    unseen.add((each.kind, lldap_name_of(each)))
+            if len(namespace.deletions) > known:
+                namespace.counted_at = -math.inf
+            namespace.listed_at = self._clock.monotonic()
+            if is_terminating or (has_enough and listed is None):
+                self._mark_locked(name, together)
+            for other in namespace.deletions.values():
+                end = namespace.end_of_wait(other)
+                if is_terminating is None:
+                    end = other.seen_at + LONGEST_WAIT_SECONDS
+                is_awaited = (other.lifetime.kind, other.lifetime.lldap_name) in unseen
+                other.is_confirmed |= end <= now and not is_awaited
+
+    def _list(self, namespace: str) -> list[Resource] | None:
         """Read one page of each kind, so that a deletion costs no more in a large namespace.
 
-        Forbidden gives no objects, because deleting a namespace also deletes the operator's
-        RoleBinding there, and that must not keep the namespace's accounts.
+        Forbidden gives None, because deleting a namespace also deletes the operator's RoleBinding
+        there, and that must not keep the namespace's accounts.
         """
         pages = (islice(self._kube.iter_objects(e.kind, namespace), PAGE_SIZE) for e in _KINDS)
         try:
             return [Resource(each) for page in pages for each in page]
         except StatusError as error:
             if is_forbidden(error):
-                return []
+                return None
             raise
-
-    def _compare_locked(self, namespace: _Namespace, listed: list[Resource], now: float) -> None:
-        """Confirm the deletions whose wait was over at `now`, and which have no unseen successor.
-
-        A listed deletion that was unknown starts the wait again, within the usual limit.
-        """
-        known = len(namespace.deletions)
-        unseen = set()
-        for each in listed:
-            self._record_locked(each)
-            cached = self._cache.get(kind_of(each), each.namespace, each.name)
-            if cached is None and not each.deleting:
-                unseen.add((each.kind, lldap_name_of(each)))
-        wait = QUIET_SECONDS
-        if len(namespace.deletions) > known:
-            wait = LONGEST_WAIT_SECONDS
-            namespace.counted_at = -math.inf
-        namespace.listed_at = self._clock.monotonic()
-        for deletion in namespace.deletions.values():
-            is_awaited = (deletion.lifetime.kind, deletion.lifetime.lldap_name) in unseen
-            deletion.is_confirmed |= deletion.seen_at + wait <= now and not is_awaited
 
     def is_needed_for_count(self, resource: Resource) -> bool:
         """Return whether a retained object must stay Terminating until lldap has its deletion time.
@@ -298,11 +319,9 @@ class RecentDeletions:
             if (deletion := self._record_locked(resource)) is None:
                 return False
             seconds = self._wait_locked(resource.namespace, deletion)
+            together = _together(self._namespaces[resource.namespace], deletion)
             is_needed = bool(seconds) or any(
-                each.is_terminating
-                and not each.is_retained
-                and abs(each.lifetime.deleted - deletion.lifetime.deleted) <= WINDOW_SECONDS
-                for each in self._namespaces[resource.namespace].deletions.values()
+                each.is_terminating and not each.is_retained for each in together
             )
         if is_needed:
             # The object gets no watch event when the wait or the other deletion ends.
@@ -311,15 +330,23 @@ class RecentDeletions:
         return is_needed
 
     def _wait_locked(self, name: str, deletion: _Deletion) -> float:
+        """Return how many seconds the deletion must still wait.
+
+        If its Helm release has no living object left, all deletions of that release are counted and
+        finished now. They stay due even if the release is installed again meanwhile.
+        """
         namespace = self._namespaces[name]
-        end = end_of_wait(deletion.seen_at, namespace.last_seen_at, namespace.renamed_at)
-        return max(0.0, end - self._clock.monotonic())
+        now = self._clock.monotonic()
+        release = deletion.release if deletion.uninstalled_at is None else ""
+        if release and not self._cache.has_objects_of_release(name, release):
+            namespace.counted_at = namespace.listed_at = -math.inf
+            for each in namespace.deletions.values():
+                if each.release == release and each.uninstalled_at is None:
+                    each.uninstalled_at = now
+                    self._wake(name, each)
+        return max(0.0, namespace.end_of_wait(deletion) - now)
 
     def _count_locked(self, name: str) -> None:
-        """Mark the namespace's mass deletions, and enqueue the objects whose decision has changed.
-
-        Such an object waited for something else, such as the deletion delay or a dry run.
-        """
         namespace = self._namespaces[name]
         deletions = namespace.deletions.values()
         now = self._clock.monotonic()
@@ -329,20 +356,39 @@ class RecentDeletions:
         known = [each.lifetime for each in deletions if each.is_mass]
         if not known and len(deletions) < FEWEST_OBJECTS:
             return
-        cached = (each for kind in _KINDS for each in self._cache.all(kind))
-        living = [
-            _lifetime(each)
-            for each in cached
-            if each.namespace == name and self._is_counted(each)
-            if not each.deleting and each.uid not in namespace.deletions
-        ]
+        living = list(self._living_locked(name))
         found = find_mass_deletions(living, [each.lifetime for each in deletions], known)
+        self._mark_locked(name, (each for each in deletions if each.lifetime in found))
+
+    def _living_locked(self, name: str) -> Iterator[Lifetime]:
+        """Yield the namespace's cached objects that count, and that nobody is known to delete."""
+        deleted = self._namespaces[name].deletions
+        for each in (each for kind in _KINDS for each in self._cache.all(kind)):
+            is_living = each.namespace == name and not (each.deleting or each.uid in deleted)
+            if is_living and self._is_counted(each):
+                yield _lifetime(each)
+
+    def _mark_locked(self, name: str, deletions: Iterable[_Deletion]) -> None:
+        """Mark a mass deletion, and enqueue the objects whose decision has changed.
+
+        Such an object waited for something else, such as the deletion delay or a dry run.
+        """
         for each in deletions:
-            if not each.is_mass and each.lifetime in found:
-                each.is_mass = True
-                if each.is_terminating and each.was_told_otherwise:
-                    key = f"{name}/{each.lifetime.name}"
-                    self._queues.add(each.lifetime.kind, key, PRIORITY_CHANGED, overtake=False)
+            if each.was_told_otherwise and not each.is_mass:
+                self._wake(name, each)
+            each.is_mass = True
+
+    def _wake(self, name: str, deletion: _Deletion) -> None:
+        if deletion.is_terminating:
+            key = f"{name}/{deletion.lifetime.name}"
+            self._queues.add(deletion.lifetime.kind, key, PRIORITY_CHANGED, overtake=False)
+
+
+def _together(namespace: _Namespace, deletion: _Deletion) -> list[_Deletion]:
+    """Return the namespace's deletions that lie within a minute of this one, including itself."""
+    moment = deletion.lifetime.deleted
+    found = namespace.deletions.values()
+    return [each for each in found if abs(each.lifetime.deleted - moment) <= WINDOW_SECONDS]
 
 
 def _lifetime(resource: Resource) -> Lifetime:

@@ -1,7 +1,8 @@
 """Decides which deletions belong to a mass deletion, without I/O.
 
 A mass deletion is one in which a namespace shrinks, within a minute, by at least three LldapUsers
-and LldapGroups, and by at least a quarter of them.
+and LldapGroups, and by at least a quarter of them. Losing every object of one of these kinds is a
+mass deletion too, if there were at least three.
 
 All times are the API server's timestamps, in seconds. So the result does not depend on when the
 operator gets to reconcile a deletion. An object's *claims* are its name in lldap and its e-mail
@@ -51,7 +52,10 @@ def find_mass_deletions(
     minute of such an object continues that mass deletion, unless the object had been applied again
     or replaced by then. Otherwise the end of a prune would be final after a restart.
     """
-    spans = list(_shrinking_spans(_without_replacements(living, deleted)))
+    objects = _without_replacements(living, deleted)
+    spans = list(_shrinking_spans(objects, SMALLEST_SHARE))
+    for kind in {each.kind for each in deleted}:
+        spans += _shrinking_spans([each for each in objects if each.kind == kind], 1.0)
     found = {*known, *_within(spans, deleted)}
     claimants = _index_claims([*living, *deleted])
     near = []
@@ -94,8 +98,8 @@ def _without_replacements(
     return [*kept, *lost]
 
 
-def _shrinking_spans(objects: Collection[Lifetime]) -> Iterator[tuple[float, float]]:
-    """Yield the first and last second of each period in which the namespace shrank by enough.
+def _shrinking_spans(objects: Collection[Lifetime], share: float) -> Iterator[tuple[float, float]]:
+    """Yield the first and last second of each period in which `objects` shrank by that share.
 
     The order within one second is unknown. An object that was created in the last second of the
     period makes up for no deletion, because Argo CD may have pruned first. Its own deletion in
@@ -111,7 +115,7 @@ def _shrinking_spans(objects: Collection[Lifetime]) -> Iterator[tuple[float, flo
         for last in seconds[index : bisect.bisect_right(seconds, first + WINDOW_SECONDS)]:
             arrived = max(existed, bisect.bisect_left(created, last) + short_lived[last])
             after = arrived - bisect.bisect_right(deleted, last)
-            if before - after >= max(FEWEST_OBJECTS, before * SMALLEST_SHARE):
+            if before - after >= max(FEWEST_OBJECTS, before * share):
                 yield first, last
 
 

@@ -81,6 +81,8 @@ class RecycleBin:
         owner_attr: OwnerAttribute,
         successor: str,
         managed: frozenset[str],
+        *,
+        why: str,
     ) -> Entry:
         """Move a deleted object's entry into the recycle bin, send an event, and return the entry.
 
@@ -110,7 +112,6 @@ class RecycleBin:
         self.enqueue(written)
         unless = " unless the deletion is held" if self.settings.mass_deletion_threshold else ""
         loss = self.describe_loss(entry, f"at {format_time(state.lock_out_at)}{unless}")
-        why = " as part of a mass deletion" if settings.recycles_mass_deletions else ""
         self.events.normal(
             resource,
             EventReason.RECYCLED,

@@ -13,6 +13,7 @@ from controller.access.specs import group_name_of, has_disabled_address, named_g
 from controller.api import DeletionPolicy, webui
 from controller.api.commands import folder_command
 from controller.api.names import PasswordState
+from controller.api.reasons import Reason
 from controller.harness import ReasonedError, Resource, StaleObject
 from controller.harness.finalizers import TooEarly
 from controller.login.disabled import disabled_reason
@@ -52,7 +53,7 @@ from controller.reconcilers.membership.writer import (
     plan_leaves,
 )
 from controller.telemetry.events import EventReason, EventRecorder
-from controller.watching.queues import Queues
+from controller.watching.queues import PRIORITY_DELETED, Queues
 from informers import ApiFailure
 from lldap import ConstraintViolation, User
 from lldap.names import group_key
@@ -146,6 +147,21 @@ class UserDeletion:
         """
         # Set the timer for spec.expiresAt, because the account may expire while the deletion waits.
         self.queues.set_expiry_timer(resource)
+        try:
+            self._finalize(resource)
+        except TooEarly as wait:
+            self._keep_priority(resource, wait.seconds)
+            raise
+        except ReasonedError as wait:
+            if wait.reason == Reason.DELETING and wait.after is not None:
+                self._keep_priority(resource, wait.after)
+            raise
+
+    def _keep_priority(self, resource: Resource, seconds: float) -> None:
+        """Let the deletion go before other work after its wait, which a plain requeue would not."""
+        self.queues.set_timer_for_key(resource.kind, resource.key, seconds, PRIORITY_DELETED)
+
+    def _finalize(self, resource: Resource) -> None:
         retain = self.entries.retains(resource)
         self.entries.wait_until_settled(
             resource,

@@ -34,6 +34,7 @@ def test_user_is_indexed_by_username_secret_and_attributes():
         "secret": ["a/s"],
         "previewed": [],
         "ends": ["ends"],
+        "release": [],
         "deleting": [],
         "waiting": ["alice.smith"],
         "attribute": ["User/costcenter", "User/phone"],

@@ -128,8 +128,7 @@ def play_argo_cd(new_site, cases):
         operator = install_the_operator(site.api, folder)
         with site.start("argocd"):
             passed = [play_in_order(site.admin.steps_with_argo_cd())]
-        # Turn off the hold. The cases run in parallel, so their separate
-        # deletions would add up and trigger the guard.
+        # Turn off the hold. The cases run in parallel, so their separate deletions would add up.
         with site.start("cases", LLDAP_MASS_DELETION_THRESHOLD="0"):
             passed += play_in_parallel(site, [case for case in cases if case in CASES])
         passed += play_with_defaults(site, [case for case in cases if case in pruning.CASES])

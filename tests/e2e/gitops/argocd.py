@@ -114,6 +114,10 @@ class Application(Repository):
         """Let Argo CD prune all objects, which it refuses by default. Call this before a sync."""
         self.manifest["spec"]["syncPolicy"]["automated"]["allowEmpty"] = True
 
+    def apply_every_file(self):
+        """Use the sample of 0.13.0, which people have copied. Call this before a sync."""
+        self.manifest["spec"]["syncPolicy"]["syncOptions"].remove("ApplyOutOfSyncOnly=true")
+
     def delete_with_its_resources(self):
         self._merge({"finalizers": ["resources-finalizer.argocd.argoproj.io"]})
         assert self.api.call("DELETE", self._path).ok

@@ -100,6 +100,9 @@ class Kustomization(Repository):
     def allow_empty_folder(self):
         """Do nothing, because Flux always prunes all objects of an empty folder."""
 
+    def apply_every_file(self):
+        """Do nothing, because Flux always checks every file."""
+
     def wait_synced(self, **_states_of_argo_cd):
         """Wait until Flux has applied the last commit, and its health checks have passed."""
 

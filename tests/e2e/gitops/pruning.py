@@ -68,6 +68,25 @@ def rename_one_person(team):
     return f"{order}; same uuid and groups, the password works"
 
 
+def _rename_among_100(team):
+    """Give each person a Secret too, because Argo CD applies all Secrets before the LldapUsers."""
+    for name in (f"person{number:02}" for number in range(100 - len(PEOPLE))):
+        team.add_user(name, passwordSecretRef={"name": name})
+        metadata = {"name": name, "namespace": team.name}
+        secret = {"apiVersion": "v1", "kind": "Secret", "metadata": metadata}
+        team.write(f"users/{name}-secret", secret | {"stringData": {"password": "never used"}})
+    return rename_one_person(team)
+
+
+def rename_in_a_large_folder(team):
+    return _rename_among_100(team)
+
+
+def rename_in_a_large_folder_with_the_former_sample(team):
+    team.app.apply_every_file()
+    return _rename_among_100(team)
+
+
 def rename_everything(team):
     uuids = _start(team)
     for name in PEOPLE:
@@ -142,5 +161,7 @@ CASES = (
     wrong_path_to_other_people,
     rename_everything,
     rename_one_person,
+    rename_in_a_large_folder,
+    rename_in_a_large_folder_with_the_former_sample,
     one_leaver,
 )

@@ -6,6 +6,7 @@ of all objects, which no crash of the operator can erase.
 
 import datetime
 import math
+from collections import Counter
 from itertools import product
 from typing import NamedTuple
 
@@ -68,10 +69,12 @@ def _is_mass_deletion(own, lives):
     lost = [each for each in lives if each not in living and each not in replaced]
     # An object and its replacement are one object that was always there.
     heirs = [new for new in living if any(new.claims & old.claims for old in replaced)]
-    spans = [(-math.inf if e in heirs else e.created, e.deleted) for e in living + lost]
+    spans = [
+        (e.manifest[0], -math.inf if e in heirs else e.created, e.deleted) for e in living + lost
+    ]
     for first, last in product({each.deleted for each in lost}, repeat=2):
-        before = sum(created <= first <= deleted for created, deleted in spans)
-        after = sum(created <= last < deleted for created, deleted in spans)
+        before = Counter(kind for kind, created, deleted in spans if created <= first <= deleted)
+        after = Counter(kind for kind, created, deleted in spans if created <= last < deleted)
         if first <= own.deleted <= last <= first + MINUTE and is_mass_loss(before, after):
             return True
     return False

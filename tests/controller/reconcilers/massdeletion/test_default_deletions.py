@@ -9,44 +9,23 @@ from controller.ownership.recyclestate import recycle_state
 from controller.reconcilers.massdeletion.wait import (
     LONGEST_WAIT_SECONDS,
     QUIET_SECONDS,
-    RENAME_SECONDS,
 )
 from informers import UnexpectedAnswer
 from sandbox.lldap.faults import refuse
+from tests.controller.reconcilers.massdeletion.helpers import (
+    CHOSEN,
+    RETAIN,
+    delete,
+    fates,
+    firm,
+    stall,
+)
 from tests.controller.reconcilers.recyclebin.helpers import GROUP, USER, VERIFIED, is_disabled
 from tests.support import manifestfiles, planning
 from tests.support.bed import SHIPPED, Bed
 from tests.support.beds import SecondOperatorBed
 from tests.support.commandline import run_on
 from tests.support.directory import Directory
-
-CHOSEN = "what the person chose"
-RETAIN = {"deletionPolicy": "Retain"}
-
-
-def firm(count, **settings):
-    """Return a bed with the shipped defaults, and the names of its `count` people."""
-    bed = Bed(**SHIPPED | settings)
-    names = [f"p{number:02}" for number in range(count)]
-    for name in names:
-        bed.user(name)
-    bed.run(1)
-    return bed, names
-
-
-def delete(bed, names, gap=0):
-    for name in names:
-        bed.delete(USER, name)
-        bed.run(gap)
-
-
-def fates(bed, names):
-    """Return a letter for each account: gone for good, in the recycle bin, or kept."""
-    mirror = bed.operator.mirror
-    return "".join(
-        ("b" if recycle_state(mirror.user(name)) else "k") if Directory(bed).has_user(name) else "g"
-        for name in names
-    )
 
 
 @pytest.mark.parametrize(
@@ -74,6 +53,32 @@ def test_explicit_setting_decides_every_deletion_without_a_wait(seconds, expecte
     bed, names = firm(3, recycle_bin_seconds=seconds)
     delete(bed, names)
     assert fates(bed, names) == expected
+
+
+@pytest.mark.parametrize(
+    ("people", "groups", "kind", "deleted", "is_mass"),
+    [
+        (4, 13, USER, 4, True),
+        (4, 13, USER, 3, False),
+        (2, 13, USER, 2, False),
+        (24, 5, GROUP, 5, True),
+        (24, 5, GROUP, 4, False),
+    ],
+)
+def test_losing_every_object_of_one_kind_is_a_mass_deletion_from_three_on(
+    people, groups, kind, deleted, is_mass
+):
+    bed, names = firm(people)
+    for number in range(groups):
+        bed.group(f"p{number:02}")
+    bed.run(1)
+    for name in [f"p{number:02}" for number in range(deleted)]:
+        bed.delete(kind, name)
+    bed.run(QUIET_SECONDS)
+    assert len(bed.operator.reconcilers.sweeper.bin.entries()) == deleted * is_mass
+    assert len(bed.names(USER, "team-a") + bed.names(GROUP, "team-a")) == (
+        len(names) + groups - deleted
+    )
 
 
 def test_groups_and_retained_objects_count_but_other_namespaces_do_not():
@@ -204,6 +209,17 @@ def test_steady_deletions_keep_a_final_deletion_waiting_for_30_seconds_at_most()
     assert fates(bed, names[:2]) == "gk"
 
 
+def test_final_deletion_of_a_group_waits_for_the_deletion_delay():
+    bed, _ = firm(0, deletion_delay_seconds=60)
+    bed.group("staff")
+    bed.run(1)
+    bed.delete(GROUP, "staff")
+    bed.run(55, step=5)
+    assert bed.operator.mirror.group_by_name("staff")
+    bed.run(10, step=5)
+    assert not bed.operator.mirror.group_by_name("staff")
+
+
 @pytest.mark.parametrize("step", [-3600, 3600])
 def test_wait_ignores_a_step_of_the_wall_clock(step, monkeypatch):
     bed, names = firm(1)
@@ -267,7 +283,7 @@ def test_renamed_objects_keep_their_accounts_and_a_leaver_among_them_is_gone(pru
     for name in names[:3]:
         bed.user(name, object=f"new-{name}")
     delete(bed, [] if prune_first else names)
-    bed.run(RENAME_SECONDS)
+    bed.run(QUIET_SECONDS)
     assert fates(bed, names) == "kkkg"
     assert bed.login("p00", CHOSEN) == 200
     assert bed.ready(USER, "new-p00") == VERIFIED
@@ -319,15 +335,13 @@ def test_wrong_path_is_recycled_if_the_prune_ends_in_the_second_of_the_apply():
     assert fates(bed, names) == "bbbb"
 
 
-def test_renamed_objects_that_arrive_one_by_one_after_the_prune_keep_their_accounts():
-    bed, names = firm(6)
-    uuids = [Directory(bed).uuid(name) for name in names]
+def test_group_does_not_replace_a_deleted_user_of_the_same_name():
+    bed, names = firm(3)
+    bed.group(names[0])
+    bed.run(1)
     delete(bed, names)
-    for name in names:
-        bed.user(name, object=f"new-{name}")
-        bed.run(5)
-    assert [Directory(bed).uuid(name) for name in names] == uuids
-    assert "Recycled" not in bed.events.reasons()
+    bed.run(QUIET_SECONDS)
+    assert fates(bed, names) == "bbb"
 
 
 def test_new_people_do_not_extend_the_wait_of_a_leaver():
@@ -368,11 +382,6 @@ def with_two_retained():
         bed.user(name, **RETAIN)
     bed.run(1)
     return bed, names
-
-
-def stall(bed, kind, monkeypatch):
-    (reflector,) = bed.operator.informers[kind].reflectors
-    monkeypatch.setattr(reflector, "step", lambda: 1.0)
 
 
 def test_files_applied_again_during_the_wait_do_not_make_the_rest_final():

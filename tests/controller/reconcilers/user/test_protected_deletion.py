@@ -7,6 +7,7 @@ from tests.support import manifestfiles, planning
 from tests.support.bed import SHIPPED, Bed
 from tests.support.commandline import run_on
 from tests.support.directory import Directory
+from tests.support.kubebed import status_answer
 
 USER = "LldapUser"
 PROTECTED = ("False", "ProtectedAccount")
@@ -55,6 +56,34 @@ def test_command_for_an_admin_whose_deletion_waits_names_the_step_that_ends_it(b
     ran = run_on(bed, command, "ann")
     assert (ran.code, "click the red X beside the group" in ran.said) == (1, True), ran.said
     assert "when it is gone" not in ran.said
+
+
+def test_wait_goes_on_if_the_namespace_check_fails(bed):
+    failure = status_answer(500, "InternalError")
+    bed.api_transport.before = lambda call: failure if call.method == "POST" else None
+    bed.delete(USER, "ann")
+    bed.run(60, step=NAMESPACE_CHECK_SECONDS)
+    assert bed.ready(USER, "ann") == PROTECTED
+
+
+@pytest.mark.parametrize("gap", [0, 10])
+def test_mass_deletion_leaves_the_account_alone_so_that_it_can_be_undone(bed, gap):
+    uuid = Directory(bed).uuid("ann")
+    bed.user("bob")
+    bed.run(NAMESPACE_CHECK_SECONDS)
+    for kind, name in ((USER, "ann"), (USER, "bob"), ("LldapGroup", "staff")):
+        bed.delete(kind, name)
+        bed.run(gap)
+    bed.run(5)
+    assert not bed.exists(USER, "ann")
+    assert "LeftAlone" in bed.events.reasons()
+
+    bed.group("staff")
+    bed.user("ann", groups=["staff"])
+    bed.start()
+    Directory(bed).remove("ann", "lldap_admin")
+    bed.run(120, step=30)
+    assert (Directory(bed).uuid("ann"), Directory(bed).members("staff")) == (uuid, {"ann"})
 
 
 def retain(bed):

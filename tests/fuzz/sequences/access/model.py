@@ -57,7 +57,7 @@ class Model(MembershipRules, RecycleBinRules):
 
     def _blur_count(self, name):
         if self.has_defaults and name in USERS + GROUPS:
-            self.blurred.append(self.home(name))
+            self.blurred.append((self.home(name), name))
 
     def edit(self, name, change):
         self.objects[name].spec.update(change)
@@ -410,7 +410,9 @@ class Model(MembershipRules, RecycleBinRules):
         """Keep an LldapUser that would delete a protected account, and end its `spec.groups`."""
         obj = self.objects[name]
         is_refused = bool(self.owner(name) and self._deletes(name) and self.protectors(name))
-        obj.waits_for_admin = is_refused and self.home(name) not in self.terminating
+        obj.waits_for_admin = is_refused and not (
+            obj.is_mass or self.home(name) in self.terminating
+        )
         if obj.waits_for_admin:
             self._leave_spec_groups(name)
         return obj.waits_for_admin

@@ -1,5 +1,7 @@
 """The model's rules for the recycle bin, as described in docs/guides/recycle-bin.md."""
 
+from collections import Counter
+
 from tests.fuzz.sequences.access.passwords import PasswordPromises
 from tests.fuzz.sequences.access.state import (
     BUILT_IN,
@@ -14,10 +16,14 @@ from tests.fuzz.sequences.access.state import (
 from tests.fuzz.shrinking import is_mass_loss
 
 
+def _by_kind(names):
+    return Counter("user" if name in USERS else "group" for name in names)
+
+
 class RecycleBinRules(PasswordPromises):
     def __init__(self, settings):
         super().__init__(settings)
-        # The namespaces in which a deletion of this round may or may not count. The operator can
+        # The namespace and name of each deletion of this round that may not count. The operator can
         # miss a forced deletion, and a new object makes up for a deletion only in a later second.
         self.blurred = []
 
@@ -31,9 +37,9 @@ class RecycleBinRules(PasswordPromises):
             names = [n for n in self.names_in(namespace) if n in USERS + GROUPS]
             objects = [self.objects[name] for name in names]
             new = [each for each in objects if each.deleted and each.is_mass is None]
-            left = sum(not each.deleted for each in objects)
-            most = sum(each.namespace == namespace for each in counted)
-            fewest = most - self.blurred.count(namespace)
+            left = _by_kind(name for name in names if not self.objects[name].deleted)
+            most = _by_kind(each.name for each in counted if each.namespace == namespace)
+            fewest = most - _by_kind(name for home, name in self.blurred if home == namespace)
             is_mass = is_mass_loss(left + fewest, left)
             if new and not is_mass and is_mass_loss(left + most, left):
                 is_mass = self.either(f"{namespace} has shrunk enough")
