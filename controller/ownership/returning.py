@@ -11,7 +11,6 @@ from controller.api.commands import command_line
 from controller.api.names import SUCCESSOR_ANNOTATION
 from controller.api.reasons import Reason
 from controller.api.renaming import choose_another_name
-from controller.api.shared import parse_expiry
 from controller.configuration.settings import Settings
 from controller.harness import ReasonedError, Resource, fail
 from controller.ownership.entries import NAME_FREED_SECONDS, Entry, is_disabled_address, kind_of
@@ -22,6 +21,7 @@ from controller.ownership.recyclestate import (
     RecycleState,
     describe_delay,
     describe_stay,
+    describe_time,
     format_time,
     purge_command,
     recycle_state,
@@ -56,19 +56,13 @@ def is_other_person(resource: Resource, entry: Entry) -> bool:
 
     - An account that a deleted object has retained. An account with an invitation is checked only
       for the manifest that left the invitation behind.
-    - An account in the recycle bin, if its lock-out has begun or the LldapUser was created after
-      the deletion delay had ended.
-
-    For an account in the recycle bin, return False if the deleted object named this LldapUser as
-    its successor.
+    - An account in the recycle bin, unless the deleted object named this LldapUser as its
+      successor.
     """
     if not isinstance(entry, User):
         return False
     if state := recycle_state(entry):
-        created = parse_expiry(resource.created)
-        delay_end = (state.held or state).lock_out_at
-        is_late = state.is_locked_out or (created is not None and created >= delay_end)
-        if not is_late or resource.key == state.successor:
+        if resource.key == state.successor:
             return False
     elif not (is_retained(entry) or has_left_invitation(resource, entry)):
         return False
@@ -93,10 +87,13 @@ def other_person_error(resource: Resource, user: Entry) -> ReasonedError:
         if state
         else (f"user {user.id} was retained by {former.key}", webui.delete_entry("Users", "it"))
     )
+    kept = ""
+    if state and not (state.is_locked_out or is_disabled_address(user.email)):
+        kept = f"The account keeps its password until {describe_time(state, state.lock_out_at)}. "
     return fail(
         Reason.CONFLICT,
-        f"{where}, and had another e-mail address: {resource.key} changes nothing. For the same "
-        f"person, apply the old address{address} first and the new one afterwards. For a new "
+        f"{where}, and had another e-mail address: {resource.key} changes nothing. {kept}For the "
+        f"same person, apply the old address{address} first and the new one afterwards. For a new "
         f"person, {choose_another_name(LLDAP_USER)}, or {remove}",
     )
 

@@ -57,9 +57,8 @@ class RestoreCandidates:
     ) -> bool:
         """Return whether the object must be ignored when looking for one that restores the entry.
 
-        An LldapUser may seem to be for another person, for example if it was created after the
-        deletion delay and has another e-mail address. Such an object delays the account's final
-        deletion, but not its lock-out.
+        An LldapUser with another e-mail address seems to be for another person. Such an object
+        delays the account's final deletion, but not its lock-out.
         """
         ownership = self.ownership
         if not ownership.may_restore(resource, entry, state):

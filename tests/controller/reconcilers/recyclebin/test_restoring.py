@@ -9,6 +9,7 @@ import itertools
 import pytest
 
 from controller.api import DRY_RUN_ANNOTATION, PAUSED_ANNOTATION
+from controller.ownership.recyclestate import format_time
 from tests.controller.reconcilers.recyclebin.helpers import (
     CONFLICT,
     DELAY,
@@ -27,6 +28,7 @@ from tests.support import accounts, beds
 from tests.support.access import groups_of, warnings
 from tests.support.bed import CLUSTER, Bed
 from tests.support.directory import Directory
+from tests.support.oneadmin import in_bin
 
 DRY_RUN = {DRY_RUN_ANNOTATION: "true"}
 NEW = "another@example.org"
@@ -281,12 +283,45 @@ def test_overdue_lock_out_proceeds_despite_new_user_with_other_email(bed):
     assert (bed.ready(USER, "dana"), is_disabled(bed, "dana")) == (CONFLICT, True)
 
 
+def delete_and_apply_newcomer(bed):
+    bed.lldap.set_password("dana", "the leaver's")
+    bed.delete(USER, "dana")
+    bed.run(10)
+    bed.user("dana", email=NEW)
+    bed.run(2)
+
+
+def test_newcomer_does_not_get_the_account_during_the_delay_or_postpone_its_lock_out(bed):
+    delete_and_apply_newcomer(bed)
+    lock_out_at = format_time(in_bin(bed)["dana"][1].lock_out_at)
+    assert bed.ready(USER, "dana") == CONFLICT
+    assert f"keeps its password until {lock_out_at}. " in bed.message(USER, "dana")
+    pass_the_delay(bed)
+    assert (bed.ready(USER, "dana"), bed.login("dana", "the leaver's")) == (CONFLICT, 401)
+    assert "keeps its password" not in bed.message(USER, "dana")
+
+
+def test_same_person_keeps_the_password_by_applying_the_old_address_during_the_delay(bed):
+    delete_and_apply_newcomer(bed)
+    for email in ("dana@example.org", NEW):
+        bed.user("dana", email=email)
+        bed.run(2)
+    pass_the_delay(bed)
+    assert (bed.ready(USER, "dana"), bed.login("dana", "the leaver's")) == (VERIFIED, 200)
+
+
+def test_purge_during_the_delay_gives_the_newcomer_a_new_account(bed):
+    delete_and_apply_newcomer(bed)
+    assert purge(bed, user="dana")[0] == 0
+    bed.run(30, step=10)
+    assert (bed.ready(USER, "dana"), bed.login("dana", "the leaver's")) == (VERIFIED, 401)
+
+
 @pytest.mark.parametrize("way", ["within the delay", "successor", "invitation"])
-def test_restore_accepts_new_email_within_deletion_delay_or_for_named_successor(bed, way):
+def test_restore_accepts_new_email_for_named_successor(bed, way):
     uuid = Directory(bed).uuid("dana")
     bed.user("dana", deletionPolicy="Retain" if way == "invitation" else "Delete")
-    if way != "within the delay":
-        bed.annotate(USER, "dana", "successor", "dana-lee")
+    bed.annotate(USER, "dana", "successor", "dana-lee")
     bed.settle()
     bed.delete(USER, "dana")
     bed.run(10 if way == "within the delay" else 100, step=10)
