@@ -15,6 +15,7 @@ from controller.api.user import USER_MODEL_FIELDS
 from controller.commands.plan.result import FieldChange, GroupChange, PlannedAction, PlannedChange
 from controller.commands.terminal.text import duration
 from controller.configuration.settings import Settings
+from controller.login.record import Stage, read_record
 from controller.ownership.losses import describe_loss
 from controller.ownership.ownerattribute import OwnerAttribute, parse_owner
 from controller.ownership.recyclestate import recycle_state
@@ -116,7 +117,14 @@ def _user_entry(old: User | None, new: User, *, sets_password: bool) -> PlannedC
         entry.steps.append("disable" if disabled else "enable")
     if sets_password and not disabled:
         entry.steps.append("set the password")
+    elif old and has_disabled_address(old) and _has_lost_password(new):
+        entry.steps.append("needs a password reset, because the lock-out destroyed its password")
     return entry
+
+
+def _has_lost_password(user: User) -> bool:
+    record = read_record(user)
+    return record is not None and record.stage is Stage.LOST
 
 
 def _group_entry(old: Group | None, new: Group) -> PlannedChange:

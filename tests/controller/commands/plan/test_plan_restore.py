@@ -61,6 +61,38 @@ def test_plan_of_restore_lists_fields_changed_or_removed_by_new_manifest():
     )
 
 
+@pytest.mark.parametrize(
+    ("policy", "seconds", "needs_reset"),
+    [
+        ("InitialOnly", 120, True),
+        ("Ignore", 120, True),
+        ("Manage", 120, False),
+        ("Ignore", 30, False),
+    ],
+)
+def test_plan_says_whether_a_restored_person_needs_a_password_reset(policy, seconds, needs_reset):
+    bed = Bed(recycle_bin_seconds=3600, deletion_delay_seconds=60)
+    bed.secret("first", "the first password")
+    secret = {} if policy == "Ignore" else {"passwordSecretRef": {"name": "first"}}
+    files = [user("alice", passwordPolicy=policy, **secret)]
+    apply(bed, files)
+    bed.lldap.set_password("alice", "the first password")
+    bed.delete("LldapUser", "alice")
+    bed.run(seconds, step=10)
+    assert ("needs a password reset" in lines(bed, files)[0]) == needs_reset
+    apply(bed, files)
+    assert (bed.login("alice", "the first password") != 200) == needs_reset
+
+
+def test_plan_says_that_an_enabled_person_needs_a_password_reset():
+    bed = Bed()
+    apply(bed, [user("alice")])
+    bed.lldap.set_password("alice", "her own password")
+    apply(bed, [user("alice", disabled=True)])
+    bed.run(5)
+    assert lines(bed, [user("alice")])[0].startswith("~ alice enable; needs a password reset")
+
+
 def test_plan_warns_about_restore_only_if_a_membership_is_not_restored():
     bed = Bed(recycle_bin_seconds=3600)
     apply(bed, [user("alice"), user("bob")])
