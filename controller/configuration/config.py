@@ -23,6 +23,9 @@ from controller.configuration.values import (
     MassDeletionScope,
 )
 
+DELAY_IN_BIN_SECONDS: Final = 300.0
+"""The default deletion delay of an account or group that goes to the recycle bin."""
+
 
 @dataclass(frozen=True, slots=True)
 class Variable:
@@ -211,11 +214,11 @@ class Config:
         "deletions wait. 0 is no limit.",
         default="60",
     )
-    lldap_deletion_delay_seconds: float = setting(
+    lldap_deletion_delay_seconds: float | None = setting(
         values.seconds,
         "How long an account or group stays unchanged after its object was deleted, so that "
         "another object can take it over.",
-        default="0",
+        shown="5m in the recycle bin, otherwise 0",
         refuses_near_names=False,
     )
     lldap_recycle_bin_seconds: float | None = setting(
@@ -344,6 +347,16 @@ class Config:
         "The kubeconfig with which to reach the API server from outside the cluster.",
         shown="in the cluster its service account, else the user's file",
     )
+
+    @property
+    def deletion_delay_seconds(self) -> float:
+        """LLDAP_DELETION_DELAY_SECONDS, or its default, which depends on the recycle bin.
+
+        A recycle bin without a delay would destroy each password at once.
+        """
+        if self.lldap_deletion_delay_seconds is not None:
+            return self.lldap_deletion_delay_seconds
+        return DELAY_IN_BIN_SECONDS if self.lldap_recycle_bin_seconds else 0.0
 
     def admin_passwords(self) -> tuple[str, ...]:
         """Return the passwords to try when the operator logs in to lldap, the likeliest first.

@@ -89,12 +89,12 @@ def _alive_and_dead(cluster: str | None, dead: tuple[str, ...]) -> Iterator[Mist
         )
 
 
-def _guard_with_bin(threshold: int, delay: float, period: float | None) -> Iterator[Mistake]:
-    if threshold and not (delay and period):
+def _guard_with_bin(threshold: int, delay: float | None, period: float | None) -> Iterator[Mistake]:
+    if threshold and (delay == 0 or not period):
         yield Mistake(
             "LLDAP_MASS_DELETION_THRESHOLD",
-            "has no effect without LLDAP_DELETION_DELAY_SECONDS and LLDAP_RECYCLE_BIN_SECONDS. "
-            "Set both, such as to 5m and 7d, or write 0.",
+            "has no effect unless LLDAP_RECYCLE_BIN_SECONDS and LLDAP_DELETION_DELAY_SECONDS are "
+            "above 0. Set the first, such as to 7d, and leave the second out, or write 0 here.",
         )
 
 

@@ -4,7 +4,7 @@ import re
 from dataclasses import dataclass
 from typing import Self
 
-from controller.configuration.config import Config, ConfigError
+from controller.configuration.config import DELAY_IN_BIN_SECONDS, Config, ConfigError
 from controller.configuration.contradictions import contradictions
 from controller.configuration.values import Adoption, MassDeletionScope
 from lldap.names import user_key
@@ -43,7 +43,7 @@ class Settings:
 
     None means that only a mass deletion goes to the recycle bin.
     """
-    shortest_mass_delay_seconds: float = 300.0
+    shortest_mass_delay_seconds: float = DELAY_IN_BIN_SECONDS
     """The shortest deletion delay of a mass deletion while `recycle_bin_seconds` is None."""
     mass_deletion_threshold: int = 0
     mass_deletion_scope: MassDeletionScope = MassDeletionScope.CLUSTER
@@ -84,7 +84,7 @@ class Settings:
             group_object_classes=config.lldap_group_object_classes,
             ldap_url=config.lldap_ldap_url,
             base_dn=config.lldap_base_dn,
-            deletion_delay_seconds=config.lldap_deletion_delay_seconds,
+            deletion_delay_seconds=config.deletion_delay_seconds,
             recycle_bin_seconds=config.lldap_recycle_bin_seconds,
             mass_deletion_threshold=config.lldap_mass_deletion_threshold,
             mass_deletion_scope=config.lldap_mass_deletion_scope,

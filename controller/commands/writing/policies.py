@@ -58,7 +58,7 @@ def describe_policies(specs: Sequence[Mapping[str, Any]], config: Config) -> Ite
 
     The messages assume that the recycle bin and the hold are enabled.
     """
-    when = f"after {duration(config.lldap_deletion_delay_seconds)}; a deletion of many is held"
+    when = f"after {duration(config.deletion_delay_seconds)}; a deletion of many is held"
     deleted = [each for each in specs if each.get(POLICY) == DELETE]
     if any("username" in each for each in deleted):
         yield f"People get {POLICY}: {DELETE}. Deleting their objects destroys passwords {when}."

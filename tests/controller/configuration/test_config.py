@@ -13,9 +13,11 @@ from controller.configuration.config import (
     detect,
     load,
 )
+from controller.configuration.settings import Settings
 from controller.process.election import Times
 from tests.controller.configuration.loading import DETECTED, ENOUGH, SECRET, made, mistakes
 from tests.support.certificates import Authority
+from tests.support.docsetups import reconciler_settings
 
 
 def everything(folder):
@@ -67,6 +69,35 @@ def everything(folder):
         "LOG_FORMAT": "text",
         "KUBECONFIG": "/home/me/.kube/config",
     }
+
+
+@pytest.mark.parametrize(
+    ("period", "delay", "lone", "mass"),
+    [
+        ("", "", 0, 300),
+        ("", "1m", 60, 300),
+        ("", "1h", 3600, 3600),
+        ("30d", "", 300, 300),
+        ("30d", "0", 0, 0),
+        ("30d", "1m", 60, 60),
+        ("0", "", 0, 0),
+        ("0", "1m", 60, 60),
+    ],
+)
+def test_deletion_delay_defaults_to_five_minutes_in_the_recycle_bin(period, delay, lone, mass):
+    given = {"LLDAP_RECYCLE_BIN_SECONDS": period, "LLDAP_DELETION_DELAY_SECONDS": delay}
+    settings = Settings(**reconciler_settings(given))
+    assert settings.deletion_delay_seconds == lone
+    assert settings.delay_seconds(in_bin=True) == mass
+
+
+def test_hold_needs_the_recycle_bin_and_accepts_its_default_delay():
+    hold = {"LLDAP_MASS_DELETION_THRESHOLD": "3"}
+    with_bin = hold | {"LLDAP_RECYCLE_BIN_SECONDS": "7d"}
+    assert reconciler_settings(with_bin)["deletion_delay_seconds"] == 300
+    for refused in (hold, with_bin | {"LLDAP_DELETION_DELAY_SECONDS": "0"}):
+        with pytest.raises(ConfigError, match="THRESHOLD: has no effect"):
+            reconciler_settings(refused)
 
 
 def test_load_reads_settings_from_environment_variables(tmp_path):

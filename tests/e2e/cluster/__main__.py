@@ -65,7 +65,7 @@ SEARCH = (
     'ldapsearch -x -LLL -H "$@ADDRESS" -D "$@USER" -y "$@PASSWORD_FILE" -b "ou=people,$@BASE_DN"'
 ).replace("@", "AUTHELIA_AUTHENTICATION_BACKEND_LDAP_")
 GENERATED = {"generatedPasswords": {"enabled": True, "ldapUrl": LDAP_URL, "baseDn": BASE_DN}}
-BIN = ("LLDAP_RECYCLE_BIN_SECONDS=7d",)
+BIN = ("LLDAP_RECYCLE_BIN_SECONDS=7d", "LLDAP_DELETION_DELAY_SECONDS=0")
 BINNED = person("binned", groups=["binned"])
 
 

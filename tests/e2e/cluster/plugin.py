@@ -135,7 +135,8 @@ class PluginCases:
         """Enable the recycle bin, and create a group and the users pia and paul for the block."""
         operator = self._operator
         self._place.kubectl("create", "namespace", TEAM)
-        operator.kubectl("set", "env", operator.deployment, "LLDAP_RECYCLE_BIN_SECONDS=7d")
+        period, delay = "LLDAP_RECYCLE_BIN_SECONDS", "LLDAP_DELETION_DELAY_SECONDS"
+        operator.kubectl("set", "env", operator.deployment, f"{period}=7d", f"{delay}=0")
         operator.wait_rolled_out()
         group = manifest("LldapGroup", TEAM, TEAM, displayName=TEAM)
         self._people.declare(group, person("pia", groups=[TEAM]), person("paul"))
@@ -147,7 +148,7 @@ class PluginCases:
         self._place.kubectl("delete", "namespace", TEAM, "--timeout=120s")
         # Delete the released group, because a later LldapGroup would not adopt it.
         self._lldap.delete_group(TEAM)
-        operator.kubectl("set", "env", operator.deployment, "LLDAP_RECYCLE_BIN_SECONDS-")
+        operator.kubectl("set", "env", operator.deployment, f"{period}-", f"{delay}-")
         operator.scale(2)
         operator.wait_rolled_out()
 

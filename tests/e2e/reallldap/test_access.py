@@ -347,7 +347,7 @@ def test_recycle_bin_restores_reapplied_user_and_group_and_deletes_expired_entri
             "the objects go",
         )
 
-    with site.configured(LLDAP_RECYCLE_BIN_SECONDS="7d"):
+    with site.configured(LLDAP_RECYCLE_BIN_SECONDS="7d", LLDAP_DELETION_DELAY_SECONDS="0"):
         apply()
         site.by_hand.make_group("choir", "binned")
         uuids, password = site.by_hand.identities(), site.password_in("binned")
@@ -364,7 +364,7 @@ def test_recycle_bin_restores_reapplied_user_and_group_and_deletes_expired_entri
         assert site.ldap.members("choir") == {"binned"}
         assert not site.binds("binned", password)
 
-    with site.configured(LLDAP_RECYCLE_BIN_SECONDS="3"):
+    with site.configured(LLDAP_RECYCLE_BIN_SECONDS="3", LLDAP_DELETION_DELAY_SECONDS="0"):
         delete()
         gone = {uuids["binned"], uuids["group crew"]}
         wait_until(lambda: gone.isdisjoint(site.by_hand.identities().values()), "the bin is empty")

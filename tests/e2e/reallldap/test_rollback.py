@@ -19,7 +19,7 @@ HERS = "a password of her own"
 @pytest.fixture
 def site(installed_plane, tmp_path):
     with ExitStack() as stack:
-        settings = {"LLDAP_RECYCLE_BIN_SECONDS": "7d"}
+        settings = {"LLDAP_RECYCLE_BIN_SECONDS": "7d", "LLDAP_DELETION_DELAY_SECONDS": "0"}
         yield Installation(stack, installed_plane, VERSIONS[-1], tmp_path, **settings)
 
 
