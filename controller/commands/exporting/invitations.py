@@ -9,7 +9,7 @@ from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Sequence
 
 from controller.api import LLDAP_GROUP, LLDAP_USER, Kind, webui
-from controller.api.names import FORMER_OWNER_ATTRIBUTE, OWNER_ATTRIBUTE
+from controller.api.names import OWNER_ATTRIBUTE
 from controller.commands.exporting.export import why_absent
 from controller.commands.terminal.text import counted, join_names, quoted
 from controller.commands.writing.liveobjects import LiveObjects
@@ -89,7 +89,8 @@ class Inviter:
         self._dry_run = dry_run
         self._invited: Counter[str] = Counter()
         self._replaced: dict[tuple[str, str], list[str]] = defaultdict(list)
-        self._owned = 0
+        self._taken_over: list[str] = []
+        self._owned: list[str] = []
 
     def invite_one(
         self, directory: Directory, kind: Kind, name: str, invitation: Invitation, own_user: str
@@ -114,7 +115,7 @@ class Inviter:
         """Write each invitation to its account or group in lldap, and print a summary.
 
         `is_named` is true if the user named the account or group and its object explicitly, with
-        --for or `disable`. An owner that is known to be deleted is then replaced too.
+        --for or `disable`.
 
         Errors of the lldap client propagate. Invitations that were already written stay in place.
         """
@@ -159,15 +160,10 @@ class Inviter:
             match owner_attr := parse_owner(now.attributes):
                 case _ if recycle_state(now):
                     self._report.left_out(what, "it is in the recycle bin: restore or purge it")
-                case None:
-                    self._write(now, invitation)
-                case Invitation() if owner_attr != invitation:
-                    self._write(now, invitation)
-                    self._replaced[owner_attr.instance, owner_attr.namespace].append(
-                        entry_label(now)
-                    )
-                case Invitation():
+                case Invitation() if owner_attr == invitation:
                     self.reserved.append((now, invitation))
+                case None | Invitation():
+                    self._write(now, invitation)
                 case OwnerAttribute() if owner_attr == parse_owner(
                     entry.attributes
                 ) and self._may_replace(now, owner_attr, invitation, is_named=is_named):
@@ -177,7 +173,7 @@ class Inviter:
                         what, f"it belongs to {owner_attr.key}: transfer it from there"
                     )
                 case OwnerAttribute():
-                    self._owned += 1
+                    self._owned.append(f"{entry_label(now)} ({owner_attr.key})")
                 case _:
                     value = quoted(str(owner_attr))
                     why = f"its {OWNER_ATTRIBUTE} is {value}: to invite {invitation.key}"
@@ -193,16 +189,16 @@ class Inviter:
 
         This can be allowed only in two cases:
 
-        - The owning object is known to be deleted, and the user named the entry with --for
-          (`is_named`).
+        - The owning object is known to be deleted. An object of the same namespace takes the entry
+          back without an invitation, and inherits the origin from the owner attribute. The
+          attribute then stays, unless the user has asked for this very invitation (`is_named`).
         - The owner is the object being invited, and it had adopted the account from another
           namespace without an invitation.
         """
-        if not (is_named or FORMER_OWNER_ATTRIBUTE in entry.attributes):
-            return False
         live_objects = self.live_objects()
         if (owner := live_objects.owner(entry)) is None:
-            return is_named and live_objects.is_gone(entry)
+            is_needed = is_named or owner_attr.namespace != invitation.namespace
+            return is_needed and live_objects.is_gone(entry)
         is_invited = (owner_attr.instance, owner_attr.key) == (invitation.instance, invitation.key)
         return is_invited and bool(owner.recorded.get(TAKEN_FROM))
 
@@ -221,6 +217,11 @@ class Inviter:
             self._client.update_group(entry.id, insert=values)
         self._invited[kind_of(entry).kind] += 1
         self.reserved.append((entry, invitation))
+        match former := parse_owner(entry.attributes):
+            case Invitation():
+                self._replaced[former.instance, former.namespace].append(entry_label(entry))
+            case OwnerAttribute() if former.namespace != invitation.namespace:
+                self._taken_over.append(f"{entry_label(entry)} ({former.key})")
 
     def _summarize(self) -> None:
         users = counted(self._invited[LLDAP_USER.kind], "user")
@@ -232,8 +233,15 @@ class Inviter:
                 f"unused invitations for the namespace {namespace} of instance {instance} "
                 f"{'to replace' if self._dry_run else 'were replaced'}: {join_names(names)}"
             )
+        if self._taken_over:
+            self._report.note(
+                "the invitations replace these owners, whose objects no longer exist: "
+                + join_names(self._taken_over)
+            )
         if self._owned:
-            self._report.note(f"not invited, because they have an owner already: {self._owned}")
+            self._report.note(
+                f"not invited, because lldap names an owner already: {join_names(self._owned)}"
+            )
 
 
 def _kind_and_lldap_name(manifest: Manifest) -> tuple[str, str] | None:
