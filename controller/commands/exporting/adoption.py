@@ -3,7 +3,6 @@
 import argparse
 import io
 import sys
-from collections.abc import Iterable
 from dataclasses import replace
 from typing import Final, NamedTuple
 
@@ -62,7 +61,7 @@ def adopted_user(
     silent = Report(said := io.StringIO())
     existing = folder.existing if folder else Existing()
     place = find_place(arguments, servers, existing)
-    content = read_lldap(arguments, servers, place, existing, silent, ignore_refused=[username])
+    content = read_lldap(arguments, servers, place, existing, silent, to_disable=username)
     content = _with_valid_addresses(content, silent)
     made = manifests(_without_restored(content), place, silent, existing=existing)
     user = next((each for each in made if each.kind == LLDAP_USER.kind), None)
@@ -156,22 +155,30 @@ def read_lldap(
     existing: Existing,
     report: Report,
     *,
-    ignore_refused: Iterable[str] = (),
+    to_disable: str | None = None,
 ) -> Content:
     """Read the accounts, groups and attributes that `arguments` select. Can raise LldapError.
 
-    For the usernames in `ignore_refused`, an LldapUser that may not adopt the account is ignored.
+    `to_disable` is the username for which `disable` needs a manifest. An LldapUser that may not
+    adopt that account is ignored. The manifest lists all groups, so that they can be given back.
     """
     is_adopt = arguments.command == "adopt"
     names = arguments.names if is_adopt else ()
     selection = export.Selection(
-        arguments.user, arguments.group, arguments.attribute, arguments.access_only, names
+        arguments.user,
+        arguments.group,
+        arguments.attribute,
+        arguments.access_only,
+        names,
+        # An admin's LldapUser belongs in the operator's namespace. If a group such as `staff` went
+        # there too, the LldapUsers of the other people could not join that group.
+        leaves_groups=bool(names) and place.is_operators and to_disable is None,
     )
 
     def live_objects() -> LiveObjects:
         found = read_live_objects(servers, report, attributes=not arguments.undeclared)
-        for username in ignore_refused:
-            found.ignore_refused_user(username)
+        if to_disable is not None:
+            found.ignore_refused_user(to_disable)
         return found
 
     content = export.read_content(

@@ -65,6 +65,8 @@ class Selection:
 
     Naming a user also selects the user's groups. Naming a group does not select its members.
     """
+    leaves_groups: bool = False
+    """Whether an ordinary group without an object or a file is selected only if `names` has it."""
 
 
 def read_content(
@@ -106,6 +108,8 @@ def read_content(
     directory = replace(directory, users=[each for each in directory.users if each.id != own])
     inclusions = Inclusions(directory)
     selected = _selected(directory, selection, own, report)
+    if selection.leaves_groups:
+        selected = fitting.without_new_groups(selected, but=selection.names)
     restored = dict(find_restored(selected, directory, live_objects, existing, report))
     directory = fitting.without_declared_users(_without_recycle_bin(selected, but=restored))
     keep = bool(selection.users or selection.names) or not selection.access_only

@@ -1,7 +1,7 @@
 """Adjusts an export to the existing objects, so that applying it revokes no access by accident."""
 
 from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from dataclasses import replace
 
 from controller.access.grants import Grant, Source, parse_record, stored_values
@@ -15,12 +15,12 @@ from controller.commands.writing.report import Report, entry_label, group_label
 from controller.kubernetes.cache import attribute_index_key
 from controller.login.record import Stage, read_record
 from controller.ownership.adoption import last_owner
-from controller.ownership.entries import Entry, kind_of, name_of
+from controller.ownership.entries import Entry, is_reserved, kind_of, name_of
 from controller.ownership.ownerattribute import OwnerAttribute, OwnerOrigin, parse_owner
 from controller.ownership.ownerstate import OwnerState
 from controller.ownership.recyclestate import recycle_state
 from lldap import Directory, GroupWithMembers, User
-from lldap.names import BUILT_IN_GROUPS
+from lldap.names import BUILT_IN_GROUPS, group_key
 
 
 class ExportFilter:
@@ -141,6 +141,25 @@ class ExportFilter:
             names = join_names(sorted(leavers))
             self._report.note(f"accounts whose object was deleted: {names}. {result}")
         return replace(selected, users=[u for u in selected.users if keep or u.id not in leavers])
+
+    def without_new_groups(self, selected: Directory, *, but: Collection[str]) -> Directory:
+        """Report and drop the ordinary groups that have neither an object nor a file.
+
+        The groups whose names are in `but` stay.
+        """
+        named = set(map(group_key, but))
+        new = {
+            group.id: group.display_name
+            for group in selected.groups
+            if not (is_reserved(group.display_name) or name_of(group) in named)
+            if not (self._is_declared(group) or self._existing.find_entry(group))
+        }
+        if new:
+            self._report.note(
+                "these groups keep their members, but get no manifest in the operator's namespace: "
+                f"{join_names(sorted(new.values()))}. Adopt them into the namespace of your people"
+            )
+        return replace(selected, groups=[each for each in selected.groups if each.id not in new])
 
     def fit(self, content: Content) -> Content:
         """Return `content`, completed with information from the existing objects and grants.

@@ -62,8 +62,8 @@ def check_adoption(
     trusted = settings.virtual_group_namespace
     for namespace, names in refused.items():
         advice = (
-            f"Members of built-in groups belong in the namespace {trusted}: first run this command "
-            f"for only them, with --namespace {trusted} --invite and a folder that is applied there"
+            f"Members of built-in groups belong in the namespace {trusted}: first run adopt for "
+            f"only them, with --namespace {trusted} --invite and a folder that is applied there"
             if always_invites
             else f"Admins, and groups that have members, belong in the namespace {trusted}: use "
             f"--namespace {trusted} and a folder that is applied there. Or add --invite to allow "

@@ -52,8 +52,6 @@ MISTAKE: Final = 2
 # 401 give MISTAKE instead.
 FAILED: Final = 3
 
-_USUAL_OPERATOR_NAMESPACE: Final = "lldap-operator"
-
 
 def main(arguments: argparse.Namespace, servers: Servers) -> int:
     """Run `adopt`, `export` or `import-bootstrap` with the process's stdout and stderr."""
@@ -140,8 +138,7 @@ def _run(arguments: argparse.Namespace, servers: Servers, out: TextIO, report: R
             folders_namespace=existing.usual_namespace() if may_refuse else None,
         )
     note_consequences(made, content, existing, report)
-    is_operators = place.namespace in {place.operator_namespace, _USUAL_OPERATOR_NAMESPACE}
-    if made and not arguments.namespace and is_operators:
+    if made and not arguments.namespace and place.is_operators:
         report.note(
             f"new objects go into {place.namespace}, the operator's namespace, and are deleted "
             "with it. Use --namespace people to keep them apart"

@@ -41,6 +41,7 @@ from lldap import Attributes, AttributeSchema, Directory, GroupWithMembers, Targ
 from lldap.names import BUILT_IN_GROUPS, LLDAP_ADMIN, group_key, member_of_problem
 
 PASSWORD_KEY: Final = "password"  # noqa: S105 - This is a key in a Secret, not a password.
+_USUAL_OPERATOR_NAMESPACE: Final = "lldap-operator"
 _FILL_IN: Final = f'Empty: put the password into its key "{PASSWORD_KEY}".'
 _KEEPS_SOME: Final = "the manifest of a built-in group keeps the namespaces that have members in it"
 _KEEPS_NOTHING: Final = (
@@ -155,6 +156,11 @@ class Place:
     namespace: str
     virtual_namespace: str
     operator_namespace: str = ""
+
+    @property
+    def is_operators(self) -> bool:
+        """Whether new objects go into the namespace in which the operator runs."""
+        return self.namespace in {self.operator_namespace, _USUAL_OPERATOR_NAMESPACE}
 
 
 # --- Building manifests -------------------------------------------------------------------------
