@@ -223,7 +223,10 @@ class Reason(enum.StrEnum):
             "For a new account or group, choose another name. To give the existing one to this "
             "object, with its groups or members, have an admin run the command in the message, or "
             "open it under Users or Groups in lldap's web UI, set the "
-            'field `Kubernetes-owner` to the value in the message, and click "Save changes".'
+            "field `Kubernetes-owner` to `invite INSTANCE NAMESPACE/NAME`, such as "
+            '`invite default people/bob`, and click "Save changes". '
+            "Before that, set the `passwordPolicy` that the message names, because `Manage` and "
+            "`Generate` replace the account's password."
         ),
         (LLDAP_USER, LLDAP_GROUP),
     )

@@ -3,7 +3,7 @@
 import enum
 from collections.abc import Callable
 
-from controller.api import LLDAP_GROUP, webui
+from controller.api import LLDAP_GROUP, PasswordPolicy, webui
 from controller.api.commands import invite_command
 from controller.api.names import OWNER_ATTRIBUTE
 from controller.api.reasons import Reason
@@ -45,6 +45,11 @@ from controller.ownership.transfer import Transfers, has_left_invitation, how_to
 _WAIT_FOR_DELETION = "That object is being deleted: wait, or see what its condition Ready says"
 WAIT_FOR_RENAME = "That object is renaming its group: wait, or see what its condition Ready says"
 RENAME_OTHER_FIRST = "Choose another displayName, or rename the other group first"
+# For each policy that replaces an adopted account's password, the closest one that does not.
+_KEEPS_PASSWORD = {
+    PasswordPolicy.MANAGE: PasswordPolicy.INITIAL_ONLY,
+    PasswordPolicy.GENERATE: PasswordPolicy.GENERATE_ONCE,
+}
 
 
 class AdoptionState(enum.Enum):
@@ -225,6 +230,7 @@ class AdoptionRules:
                     f"{describe_entry(entry)} is kept for {owner_attr.key} of instance "
                     f"{owner_attr.instance} by an invitation in lldap: {resource.key} changes "
                     f"nothing. {_choose_another_name(resource)}. To replace the invitation, "
+                    + _how_to_keep_password(resource)
                 )
                 raise fail(Reason.CONFLICT, with_invitation(kept, self._settings, resource))
             case UnknownOwner():
@@ -314,10 +320,11 @@ class AdoptionRules:
                 f"For a new {thing}, {choose_another_name(kind)}. To give {resource.namespace} "
                 f"this {thing} with its {held}, "
             )
-        message = with_invitation(refusal + options, settings, resource)
+        first = _how_to_keep_password(resource)
+        message = with_invitation(refusal + options + first, settings, resource)
         if bounded(message) != message:
             # With very long names, leave out the other options, so that the invitation is not cut.
-            message = with_invitation(refusal + "To allow it, ", settings, resource)
+            message = with_invitation(f"{refusal}To allow it, {first}", settings, resource)
         return fail(Reason.NOT_ADOPTED, message)
 
 
@@ -349,6 +356,20 @@ def with_invitation(beginning: str, settings: Settings, resource: Resource) -> s
     messages = (f"{beginning}have an admin {each}" for each in choices)
     shortest = f'have an lldap admin set its attribute {OWNER_ATTRIBUTE} to "{invitation}"'
     return next((each for each in messages if bounded(each) == each), beginning + shortest)
+
+
+def _how_to_keep_password(resource: Resource) -> str:
+    """Return the step that must precede an invitation if the account is to keep its password.
+
+    The result is empty if adopting leaves the password alone. It is also empty for a disabled
+    LldapUser, which replaces the password under every policy.
+    """
+    if kind_of(resource) is LLDAP_GROUP or resource.spec.get("disabled"):
+        return ""
+    policy = resource.spec.get("passwordPolicy", PasswordPolicy.MANAGE)
+    if (keeping := _KEEPS_PASSWORD.get(policy)) is None:
+        return ""
+    return f"first set passwordPolicy: {keeping}, or its password is replaced, and then "
 
 
 def _choose_another_name(resource: Resource) -> str:

@@ -42,7 +42,8 @@ class ShippedBed(CliBed):
         self.apply()
 
     def run(self, line, **options):
-        return run_on(self.bed, *shlex.split(line), environ=operator_settings(self.bed), **options)
+        environ = operator_settings(self.bed) | {"POD_NAMESPACE": TRUSTED}
+        return run_on(self.bed, *shlex.split(line), environ=environ, **options)
 
     def follow(self, said, command):
         """Run the only advised command of that name in `said`, and return its output."""
@@ -169,6 +170,82 @@ def test_disable_names_a_working_invitation_if_it_cannot_write_one(admin):
 # --- adopt and export ---------------------------------------------------------------------------
 
 
+@pytest.mark.parametrize("command", ["adopt wanda", "export --user wanda"])
+@pytest.mark.parametrize("groups", [(), ("lldap_admin",)], ids=["person", "admin"])
+def test_invite_gives_account_of_deleted_object_to_another_namespace(admin, command, groups):
+    gone = "created cluster-1 default team-a/wanda gone"
+    admin.web_ui.make_user("wanda", *groups, owner_attr=gone)
+    line = f"{command} -n {TRUSTED} --output accounts"
+    assert "run this command again with --invite" in admin.must(line)
+    admin.must(f"{line} --invite --dry-run")
+    assert admin.web_ui.owner_attr("wanda") == gone
+    assert 'no longer exist: user "wanda" (team-a/wanda)' in admin.must(f"{line} --invite")
+    admin.apply()
+    assert (admin.bed.ready(USER, "wanda", TRUSTED), admin.logs_in("wanda")) == (VERIFIED, True)
+
+
+def test_invite_gives_group_of_deleted_object_to_another_namespace(admin):
+    admin.web_ui.make_group("chess", "bob", owner_attr="created cluster-1 default team-a/c gone")
+    admin.must("adopt chess --output accounts --invite")
+    admin.apply()
+    assert (admin.bed.ready(GROUP, "chess"), admin.web_ui.members("chess")) == (VERIFIED, {"bob"})
+
+
+@pytest.mark.parametrize(
+    "owner",
+    ["cluster-1 default people", "cluster-2 default team-a", "cluster-1 other team-a"],
+    ids=["same namespace", "other cluster", "other instance"],
+)
+def test_invite_keeps_owner_that_may_exist_or_is_in_the_same_namespace(admin, owner):
+    admin.web_ui.make_user("wanda", owner_attr=f"created {owner}/wanda gone")
+    said = admin.must("export --user wanda -n people --invite")
+    assert 'not invited, because lldap names an owner already: user "wanda"' in said
+    assert admin.web_ui.owner_attr("wanda") == f"created {owner}/wanda gone"
+
+
+def test_invite_keeps_owner_whose_object_exists(admin):
+    before = admin.web_ui.owner_attr("bob")
+    assert "not invited" in admin.must("export --user bob -n team-a --invite")
+    assert admin.web_ui.owner_attr("bob") == before
+
+
+def test_doctors_adopt_command_leaves_an_admins_ordinary_groups_to_the_people(admin):
+    admin.web_ui.make_user("ann", "lldap_admin")
+    admin.web_ui.make_user("ulla")
+    admin.web_ui.make_group("staff", "ann", "ulla")
+    said = admin.follow(admin.run("doctor --timeout 1").said, "adopt")
+    assert "no manifest in the operator's namespace: staff. " in said
+    admin.apply()
+    assert admin.bed.ready(USER, "ann", TRUSTED) == VERIFIED
+    assert not admin.web_ui.group_owner_attr("staff")
+    admin.must("adopt -n people --output accounts --invite")
+    admin.must("create user joe --email joe@example.org --group staff -n people --output accounts")
+    admin.apply()
+    assert admin.bed.ready(GROUP, "staff") == VERIFIED
+    assert admin.bed.get(USER, "ulla")["spec"]["groups"] == ["staff"]
+    assert admin.web_ui.members("staff") == {"ann", "ulla", "joe"}
+    assert (admin.logs_in("ann"), "ann" in admin.web_ui.members("lldap_admin")) == (True, True)
+
+
+def test_adopt_into_operators_namespace_takes_groups_that_are_named_or_have_an_object(admin):
+    admin.bed.group("ops", "people", allowedNamespaces=[TRUSTED])
+    wait(admin.bed)
+    admin.web_ui.make_user("ann", "lldap_admin", "ops")
+    for group in ("Board", "staff"):
+        admin.web_ui.make_group(group, "ann")
+    admin.must(f"adopt ann board -n {TRUSTED} --invite --output accounts")
+    admin.apply()
+    assert admin.bed.get(USER, "ann", TRUSTED)["spec"]["groups"] == ["Board", "lldap_admin", "ops"]
+    assert admin.bed.ready(GROUP, "board", TRUSTED) == VERIFIED
+
+
+def test_disable_lists_an_admins_ordinary_groups_in_the_new_manifest(admin):
+    admin.web_ui.make_user("wanda", "lldap_admin")
+    admin.web_ui.make_group("staff", "wanda")
+    admin.must(DISABLE)
+    assert admin.bed.get(USER, "wanda", TRUSTED)["spec"]["groups"] == ["lldap_admin", "staff"]
+
+
 def test_doctors_adopt_command_manages_privileged_account_and_opens_no_group(admin):
     admin.web_ui.make_user("svc-backup", READERS)
     admin.follow(admin.run("doctor --timeout 1").said, "adopt")
@@ -196,7 +273,7 @@ def test_adopt_and_export_advise_only_an_invitation_for_a_member_of_a_hand_made_
 def test_adopt_sends_only_members_of_built_in_groups_to_the_trusted_namespace(admin):
     admin.web_ui.make_user("alice", "lldap_admin")
     admin.web_ui.make_user("ulla")
-    admin.web_ui.make_group("chess", "ulla")
+    admin.web_ui.make_group("chess", "alice", "ulla")
     said = admin.must("adopt --output accounts", 2)
     assert 'may not adopt user "alice". ' in said
     (flags,) = re.findall("for only them, with (.*) and a folder", said)
@@ -206,6 +283,51 @@ def test_adopt_sends_only_members_of_built_in_groups_to_the_trusted_namespace(ad
     admin.apply()
     assert admin.bed.ready(USER, "alice", TRUSTED) == admin.bed.ready(USER, "ulla") == VERIFIED
     assert (admin.bed.ready(GROUP, "chess"), admin.opened_groups()) == (VERIFIED, [])
+
+
+# --- NotAdopted ---------------------------------------------------------------------------------
+
+
+def apply_with_policy(admin, name, policy, **spec):
+    """Apply an LldapUser with a Secret, as in the README, and return its Ready message."""
+    secret = {"metadata": {"name": "first"}, "stringData": {"password": "from the file"}}
+    if not admin.bed.exists("Secret", "first"):
+        admin.bed.admin.post("/api/v1/namespaces/people/secrets", secret)
+    if not (policy or "").startswith("Generate"):
+        spec["passwordSecretRef"] = {"name": "first"}
+    spec |= {"username": name, "email": "wanda@by-hand.example"}
+    admin.bed.apply(USER, "wanda", spec | ({"passwordPolicy": policy} if policy else {}))
+    wait(admin.bed)
+    return admin.bed.message(USER, "wanda")
+
+
+@pytest.mark.parametrize("policy", [None, "Manage", "Generate"])
+@pytest.mark.parametrize("make", [hand_made, invited_elsewhere, left_by_deleted_object])
+def test_advice_to_invite_first_names_the_policy_that_keeps_the_password(admin, make, policy):
+    admin.bed.start(settings={"deployment": "lldap-operator/lldap-operator"})
+    make(admin)
+    message = apply_with_policy(admin, "wanda", policy)
+    steps = "passwordPolicy: (\\w+), or its password is replaced.* -- lldap-operator (export .*?)`"
+    ((keeping, command),) = re.findall(steps, message)
+    assert "passwordPolicy" not in apply_with_policy(admin, "wanda", keeping)
+    admin.must(command)
+    wait(admin.bed, 100)
+    assert (admin.bed.ready(USER, "wanda"), admin.logs_in("wanda")) == (VERIFIED, True)
+
+
+@pytest.mark.parametrize("length", [40, 120, 255])
+@pytest.mark.parametrize("deployment", [None, "lldap-operator/lldap-operator"])
+def test_not_adopted_names_the_policy_however_long_the_username_is(admin, length, deployment):
+    admin.bed.start(settings={"deployment": deployment})
+    admin.web_ui.make_user("w" * length)
+    message = apply_with_policy(admin, "w" * length, "Manage")
+    assert re.search("passwordPolicy: InitialOnly.*invite.*people/wanda", message), message
+
+
+def test_not_adopted_does_not_promise_to_keep_the_password_of_a_disabled_user(admin):
+    hand_made(admin)
+    message = apply_with_policy(admin, "wanda", "Manage", disabled=True)
+    assert ("invite" in message, "passwordPolicy" in message) == (True, False)
 
 
 # --- create application -------------------------------------------------------------------------
