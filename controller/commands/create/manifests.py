@@ -4,7 +4,7 @@ import argparse
 import csv
 import json
 import re
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from typing import Any, Final
 
 from controller.api import (
@@ -60,14 +60,16 @@ def manifest_of(
     return named_manifest(kind, spec, namespace, instance)
 
 
-def spec_of_row(person: Person, flags: list[str], known: Collection[str]) -> dict[str, Any]:
+def spec_of_row(
+    person: Person, flags: list[str], known: Collection[str], spell: Callable[[str], str]
+) -> dict[str, Any]:
     """Return the spec for a row of a list of people, without validating it.
 
     `flags` has the values of `--group`. A cell separates groups with commas as that flag does, and
-    also with semicolons, vertical bars or line breaks.
+    also with semicolons, vertical bars or line breaks. `spell` chooses each group's Unicode form.
     """
     names = [name for cell in person.groups for name in split_cell(cell, known)]
-    return _person(person.fields, _split_groups([*names, *flags], known))
+    return _person(person.fields, map(spell, _split_groups([*names, *flags], known)))
 
 
 def split_cell(cell: str, known: Collection[str]) -> list[str]:

@@ -16,6 +16,7 @@ from controller.commands.create.manifests import (
 )
 from controller.commands.create.target import Target
 from controller.commands.reading.peoplelist import PeopleList, Person
+from controller.commands.reading.unicodeforms import KnownNames
 from controller.commands.refusals import ERROR, FAILED
 from controller.commands.terminal.text import join_names, name_or_placeholder, quoted
 from controller.commands.writing.manifest import Manifest
@@ -47,11 +48,13 @@ def manifests_of_rows(
     conflicts = []
     skipped = defaultdict(list)
     new_people = []
+    _normalize(listed, target, report)
+    known_groups = KnownNames(target.group_names, group_key, wide=False)
     # A person who is listed as both active and not active must not get an account.
     first_lines = {("username", user_key(name)): line for line, name in listed.inactive.items()}
     for person in listed.people:
         line = person.line
-        spec = spec_of_row(person, groups, target.group_names)
+        spec = spec_of_row(person, groups, target.group_names, known_groups.spell)
         if mistakes := list(_describe_mistakes(person, spec, target.group_names, first_lines)):
             listed.mistakes += [(line, each) for each in mistakes]
             continue
@@ -85,6 +88,14 @@ def manifests_of_rows(
     code = ERROR if listed.mistakes else FAILED if conflicts else 0
     listed.mistakes += conflicts
     return manifests, code
+
+
+def _normalize(listed: PeopleList, target: Target, report: Report) -> None:
+    if lines := listed.normalize(target.taken.usernames, target.taken.addresses):
+        report.note(
+            "the Unicode form of these lines is changed to the one that keyboards type, or that "
+            f"the existing account has: {join_names([*map(str, lines)])}"
+        )
 
 
 def _how_to_import_anew(usernames: list[str], instance: str) -> str:

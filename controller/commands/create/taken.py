@@ -78,8 +78,11 @@ class Taken:
         accounts = (each for each in live.entries if isinstance(each, User))
         self._former = find_former_holders(accounts, users, now)
         self._leavers = set[str]().union(*self._former.values())
-        everybody = {username for username, _ in self._declared}.union(*self._addresses.values())
-        self._enabled = everybody - self._leavers
+        self.usernames = {name for name, _ in self._declared}.union(*self._addresses.values())
+        self.addresses = {address for _, address in self._declared}.union(
+            self._addresses, self._former
+        )
+        self._enabled = self.usernames - self._leavers
 
     def _former_holders(self, new: Resource) -> set[str]:
         """Return the usernames of the disabled or deleted people who had the object's address."""

@@ -20,10 +20,10 @@ from controller.commands.migrate.bootstrapfolder import (
     BootstrapFolder,
     NoFile,
     Record,
-    mended,
     spelling,
     why_unclear,
 )
+from controller.commands.reading.unicodeforms import mended
 from controller.commands.terminal.text import quoted
 from controller.commands.writing.manifest import LARGEST_OBJECT
 from controller.commands.writing.manifests import Content

@@ -2,7 +2,6 @@
 
 import os
 import re
-import unicodedata
 from collections.abc import Container, Iterator, Mapping
 from dataclasses import dataclass, replace
 from pathlib import Path, PurePosixPath
@@ -12,6 +11,7 @@ from controller.commands.migrate.jsontext import NotJson, Number, read_json
 from controller.commands.reading.documents import Fields, UnreadableError, read_documents
 from controller.commands.reading.files import decode_text, is_dir, objects_in, read_bytes
 from controller.commands.reading.placeholders import describe_placeholder
+from controller.commands.reading.unicodeforms import mended
 from controller.commands.terminal.text import quoted
 from controller.commands.writing.report import Report
 from controller.configuration.values import exists
@@ -133,17 +133,6 @@ class Record:
             elif value is not None:
                 self.left_out(f"{name} is there too, with another value: keep one", quoted(key))
         return replace(self, fields=fields)
-
-
-def mended(text: str, *, wide: bool = False) -> str:
-    """Remove NUL characters and surrounding whitespace from `text`, and normalize its Unicode.
-
-    If `wide` is true, also convert full-width characters, which East Asian input methods produce,
-    to their ordinary forms.
-    """
-    # Exports with fixed-width columns pad their strings with NUL characters.
-    plain = text.replace("\0", "").strip()
-    return unicodedata.normalize("NFKC" if wide else "NFC", plain)
 
 
 def why_unclear(value: str) -> str | None:

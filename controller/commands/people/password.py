@@ -6,6 +6,7 @@ from controller.api import PasswordPolicy
 from controller.commands.people.generatedpassword import REPLACED, advise_reset, wait_for_password
 from controller.commands.people.users import Users
 from controller.commands.reading.peoplelist import read_people
+from controller.commands.reading.unicodeforms import mended
 from controller.commands.refusals import ERROR, Batch, RefusedError, reporting
 from controller.commands.servers import Servers
 from controller.commands.terminal.output import say
@@ -30,8 +31,10 @@ def main(arguments: argparse.Namespace, servers: Servers) -> int:
         if listed.mistakes:
             listed.print_mistakes()
             return ERROR
-        people = [(user_key(e.fields["username"]), e.fields["email"]) for e in listed.people]
     users = Users(servers)
+    if arguments.from_csv:
+        listed.normalize(users.usernames())
+        people = [(user_key(e.fields["username"]), e.fields["email"]) for e in listed.people]
     if len(arguments.names) == 1:
         say(_read_password(servers, users, users.find(arguments.names[0])))
         return 0
@@ -58,7 +61,7 @@ def _require_address(user: Resource, address: str) -> None:
 
     Otherwise a new person whose username is taken would be handed the password of its holder.
     """
-    if email_key(user.spec.get("email", "")) != email_key(address):
+    if email_key(mended(user.spec.get("email", ""), wide=True)) != email_key(address):
         raise RefusedError(
             f"LldapUser {user.key} has the username {lldap_name_of(user)}, but not the address "
             f"{quoted(address)}, so it may belong to another person. Correct that row of the list"

@@ -141,7 +141,7 @@ class Users:
                 if error.kind is not StatusKind.NOT_FOUND:
                     raise
         try:
-            self._listed = self.all()
+            users = self._index()
         except StatusError as error:
             if error.code != HTTPStatus.FORBIDDEN or not self._namespace:
                 raise
@@ -149,10 +149,24 @@ class Users:
             # name instead, because most LldapUsers are named after their username.
             users = self._chosen([self._kube.get(LLDAP_USER.kind, self._namespace, key)])
             return users, [each for each in users if lldap_name_of(each) == key]
+        return users, self._by_username.get(key, [])
+
+    def _index(self) -> list[Resource]:
+        """List the LldapUsers, and keep them for later searches."""
+        self._listed = self.all()
         self._by_username = {}
         for each in self._listed:
             self._by_username.setdefault(lldap_name_of(each), []).append(each)
-        return self._listed, self._by_username.get(key, [])
+        return self._listed
+
+    def usernames(self) -> list[str]:
+        """Return the usernames of the LldapUsers, or none if the caller may not list them."""
+        try:
+            self._index()
+        except StatusError as error:
+            if error.code != HTTPStatus.FORBIDDEN:
+                raise
+        return [*self._by_username]
 
     def patch(self, user: Resource, body: Object) -> Resource:
         """Apply `body` to the LldapUser as a merge patch, and return the updated object.

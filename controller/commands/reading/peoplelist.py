@@ -5,7 +5,7 @@ import io
 import re
 import sys
 from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Final, NamedTuple
@@ -30,8 +30,10 @@ from controller.commands.reading.header import (
     find_header,
 )
 from controller.commands.reading.titles import match_title
+from controller.commands.reading.unicodeforms import KnownNames, mended
 from controller.commands.terminal.output import complain
 from controller.commands.terminal.text import join_names, printable, quoted
+from lldap.names import email_key, user_key
 
 MAX_LIST_BYTES: Final = 8 * 2**20
 MAX_PEOPLE: Final = 10_000
@@ -79,6 +81,25 @@ class PeopleList:
     def at(self, line: int, message: str) -> str:
         """Return the message with the file's name and the line in front of it."""
         return f"{self.file}:{line}: {message}" if line else f"{self.file}: {message}"
+
+    def normalize(self, usernames: Iterable[str], addresses: Iterable[str] = ()) -> list[int]:
+        """Normalize the Unicode form of the people's fields, and return the lines that changed.
+
+        `usernames` and `addresses` are those that exist already. A row gets their form instead, so
+        that it still means the account that was made with that form.
+        """
+        spell = {
+            "username": KnownNames(usernames, user_key, wide=True).spell,
+            "email": KnownNames(addresses, email_key, wide=True).spell,
+        }
+        self.inactive = {line: spell["username"](name) for line, name in self.inactive.items()}
+        changed = []
+        for person in self.people:
+            fields = {name: spell.get(name, mended)(cell) for name, cell in person.fields.items()}
+            if fields != person.fields:
+                person.fields.update(fields)
+                changed.append(person.line)
+        return changed
 
     def print_mistakes(self) -> None:
         """Print all mistakes on standard error, in the order of their lines."""
