@@ -35,7 +35,6 @@ from controller.reconcilers.massdeletion.shrinking import (
     find_mass_deletions,
 )
 from controller.reconcilers.massdeletion.wait import (
-    LONGEST_WAIT_SECONDS,
     end_of_wait,
 )
 from controller.watching.queues import PRIORITY_CHANGED, PRIORITY_WAITED, Queues
@@ -57,7 +56,8 @@ class _Deletion:
     lifetime: Lifetime
     seen_at: float
     """The monotonic time at which this process learnt of the deletion."""
-    is_of_argo_cd: bool = False
+    waits_longest: bool = False
+    """Whether the object is of Argo CD, or it is unknown whether its namespace is Terminating."""
     release: str = ""
     """The name of the object's Helm release, or "" if it has none."""
     uninstalled_at: float | None = None
@@ -75,16 +75,20 @@ class _Deletion:
 class _Namespace:
     deletions: dict[str, _Deletion] = field(default_factory=dict)
     """The deletions by the uid of their object."""
+    names: dict[tuple[str, str], str] = field(default_factory=dict)
+    """The metadata.name of these deleted objects, by their kind and their name in lldap."""
     last_seen_at: float = -math.inf
+    renamed_at: float = -math.inf
     counted_at: float = -math.inf
     listed_at: float = -math.inf
 
     def end_of_wait(self, deletion: _Deletion) -> float:
         return end_of_wait(
             deletion.seen_at,
-            self.last_seen_at,
-            is_of_argo_cd=deletion.is_of_argo_cd,
+            last_seen_at=self.last_seen_at,
+            renamed_at=self.renamed_at,
             uninstalled_at=deletion.uninstalled_at,
+            waits_longest=deletion.waits_longest,
         )
 
 
@@ -125,9 +129,14 @@ class RecentDeletions:
     # --- learning of deletions -------------------------------------------------------------
 
     def on_add(self, obj: Object, initial: bool) -> None:
-        """Record the object if it is Terminating."""
-        del initial
+        """Record the object if it is Terminating, or note that it renames a deleted one."""
         self.on_update(obj, obj)
+        new = Resource(obj)
+        with self._lock:
+            if not initial and (namespace := self._namespaces.get(new.namespace)):
+                old_name = namespace.names.get((new.kind, lldap_name_of(new)), new.name)
+                if old_name != new.name:
+                    namespace.renamed_at = self._clock.monotonic()
 
     def on_update(self, old: Object, new: Object) -> None:
         """Record the object if it is Terminating."""
@@ -175,7 +184,10 @@ class RecentDeletions:
         lifetime = Lifetime(kind_of(entry).kind, owner.name, name, deleted=moment.timestamp())
         found = _Deletion(lifetime, self._clock.monotonic(), is_terminating=False)
         namespace = self._namespaces.setdefault(owner.namespace, _Namespace())
-        namespace.deletions.setdefault(owner.uid, found).is_mass |= state is not None
+        # Apart from a mass deletion, only a move to another namespace leads to the recycle bin.
+        namesakes = self._cache.by_lldap_name(kind_of(entry), name)
+        is_moved = any(each.namespace != owner.namespace for each in namesakes)
+        namespace.deletions.setdefault(owner.uid, found).is_mass |= bool(state) and not is_moved
         namespace.counted_at = -math.inf
 
     def _record_locked(self, resource: Resource) -> _Deletion | None:
@@ -193,10 +205,11 @@ class RecentDeletions:
             deletion = _Deletion(
                 _lifetime(resource),
                 namespace.last_seen_at,
-                is_of_argo_cd=ARGO_CD_ANNOTATION in resource.annotations,
+                waits_longest=ARGO_CD_ANNOTATION in resource.annotations,
                 release=resource.annotations.get(HELM_RELEASE_ANNOTATION, ""),
             )
             namespace.deletions[resource.uid] = deletion
+            namespace.names[resource.kind, deletion.lifetime.lldap_name] = resource.name
         policy = self._ownership.deletion_policy(resource, None)
         deletion.is_retained = policy is DeletionPolicy.RETAIN
         return deletion
@@ -220,7 +233,9 @@ class RecentDeletions:
                 if now < each.seen_at + _MEMORY_SECONDS
                 or any(abs(each.lifetime.deleted - other) <= WINDOW_SECONDS for other in waiting)
             }
-            if not namespace.deletions:
+            kept = [each.lifetime for each in namespace.deletions.values()]
+            namespace.names = {(each.kind, each.lldap_name): each.name for each in kept}
+            if not kept:
                 del self._namespaces[name]
 
     # --- deciding --------------------------------------------------------------------------
@@ -263,15 +278,20 @@ class RecentDeletions:
     ) -> None:
         """Confirm the deletions whose wait was over at `now`, and which have no unseen successor.
 
-        A listed deletion that was unknown starts the wait again. If the namespace is being deleted
-        and had at least FEWEST_OBJECTS, its deletions are a mass deletion. If the API server does
-        not say whether it is, only the deletions that have waited for the longest time are
-        confirmed, because a broken admission webhook must not keep a leaver's access.
+        A listed deletion that was unknown starts the wait again. If the namespace had at least
+        FEWEST_OBJECTS, a deletion is marked as a mass deletion if many may follow that it cannot
+        wait for. That is so if the namespace is being deleted, or if a Helm release is uninstalled
+        among other deletions.
+
+        If the API server does not say whether the namespace is being deleted, the deletions wait
+        for the longest time. They then go on, because a broken admission webhook must not keep a
+        leaver's access.
         """
         with self._lock:
-            together = _together(namespace, deletion)
+            recent = [each for each in namespace.deletions.values() if each.is_mass]
+            recent += _together(namespace, deletion)
             living = list(islice(self._living_locked(name), FEWEST_OBJECTS))
-        objects = (*living, *(each.lifetime for each in together))
+        objects = (*living, *(each.lifetime for each in recent))
         has_enough = len({each.manifest for each in objects}) >= FEWEST_OBJECTS
         is_terminating = has_enough and self._namespace_check.is_terminating(name)
         listed = self._list(name)
@@ -285,14 +305,14 @@ class RecentDeletions:
             if len(namespace.deletions) > known:
                 namespace.counted_at = -math.inf
             namespace.listed_at = self._clock.monotonic()
-            if is_terminating or (has_enough and listed is None):
+            together = _together(namespace, deletion)
+            is_cut_short = _is_uninstalled_among_others(deletion, together)
+            if has_enough and (is_terminating or listed is None or is_cut_short):
                 self._mark_locked(name, together)
             for other in namespace.deletions.values():
-                end = namespace.end_of_wait(other)
-                if is_terminating is None:
-                    end = other.seen_at + LONGEST_WAIT_SECONDS
+                other.waits_longest |= is_terminating is None and not other.is_confirmed
                 is_awaited = (other.lifetime.kind, other.lifetime.lldap_name) in unseen
-                other.is_confirmed |= end <= now and not is_awaited
+                other.is_confirmed |= namespace.end_of_wait(other) <= now and not is_awaited
 
     def _list(self, namespace: str) -> list[Resource] | None:
         """Read one page of each kind, so that a deletion costs no more in a large namespace.
@@ -389,6 +409,15 @@ def _together(namespace: _Namespace, deletion: _Deletion) -> list[_Deletion]:
     moment = deletion.lifetime.deleted
     found = namespace.deletions.values()
     return [each for each in found if abs(each.lifetime.deleted - moment) <= WINDOW_SECONDS]
+
+
+def _is_uninstalled_among_others(deletion: _Deletion, together: list[_Deletion]) -> bool:
+    """Return whether the deletion's Helm release has ended a wait that others had extended."""
+    ended_at = deletion.uninstalled_at
+    return ended_at is not None and any(
+        each.release != deletion.release and each.seen_at + QUIET_SECONDS > ended_at
+        for each in together
+    )
 
 
 def _lifetime(resource: Resource) -> Lifetime:

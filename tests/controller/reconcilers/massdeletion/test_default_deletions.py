@@ -9,6 +9,7 @@ from controller.ownership.recyclestate import recycle_state
 from controller.reconcilers.massdeletion.wait import (
     LONGEST_WAIT_SECONDS,
     QUIET_SECONDS,
+    RENAME_SECONDS,
 )
 from informers import UnexpectedAnswer
 from sandbox.lldap.faults import refuse
@@ -283,7 +284,7 @@ def test_renamed_objects_keep_their_accounts_and_a_leaver_among_them_is_gone(pru
     for name in names[:3]:
         bed.user(name, object=f"new-{name}")
     delete(bed, [] if prune_first else names)
-    bed.run(QUIET_SECONDS)
+    bed.run(RENAME_SECONDS)
     assert fates(bed, names) == "kkkg"
     assert bed.login("p00", CHOSEN) == 200
     assert bed.ready(USER, "new-p00") == VERIFIED
@@ -333,6 +334,17 @@ def test_wrong_path_is_recycled_if_the_prune_ends_in_the_second_of_the_apply():
         bed.user(f"stranger{number}")
     bed.run(5)
     assert fates(bed, names) == "bbbb"
+
+
+def test_renamed_objects_that_arrive_one_by_one_after_the_prune_keep_their_accounts():
+    bed, names = firm(6)
+    uuids = [Directory(bed).uuid(name) for name in names]
+    delete(bed, names)
+    for name in names:
+        bed.user(name, object=f"new-{name}")
+        bed.run(5)
+    assert [Directory(bed).uuid(name) for name in names] == uuids
+    assert "Recycled" not in bed.events.reasons()
 
 
 def test_group_does_not_replace_a_deleted_user_of_the_same_name():

@@ -74,6 +74,19 @@ def test_release_does_not_wait_for_objects_that_its_uninstall_leaves(annotations
     assert fates(bed, names) == "g"
 
 
+@pytest.mark.parametrize(("count", "expected"), [(2, "gg"), (20, "g" + "b" * 19)])
+def test_uninstalling_many_small_releases_loses_only_the_first_and_none_waits(count, expected):
+    bed, names = firm(count)
+    for name in names:
+        bed.user(name, annotations={HELM_RELEASE_ANNOTATION: name})
+    bed.run(1)
+    for name in names:
+        delete(bed, [name])
+        assert not bed.exists(USER, name)
+        bed.run(0.5, step=0.5)
+    assert fates(bed, names) == expected
+
+
 def test_release_can_be_uninstalled_twice_within_a_second():
     bed, names = applied(1, SHOP)
     delete(bed, names)

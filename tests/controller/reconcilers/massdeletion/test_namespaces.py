@@ -65,13 +65,26 @@ def test_group_that_kubernetes_deletes_long_before_the_people_is_recycled(
     assert fates(bed, names) == ("b" if is_mass else "g") * people
 
 
+def test_group_that_follows_the_people_after_more_than_a_minute_is_recycled(monkeypatch):
+    bed, names = firm(5)
+    bed.group("staff")
+    bed.run(1)
+    monkeypatch.setattr(bed.api, "step", lambda: None)
+    bed.delete_namespace("team-a")
+    delete(bed, names)
+    bed.run(65, step=5)
+    bed.delete(GROUP, "staff")
+    bed.run(QUIET_SECONDS)
+    assert recycle_state(bed.operator.mirror.group_by_name("staff"))
+
+
 def test_group_waits_for_the_people_if_the_namespace_check_gets_no_answer(monkeypatch):
     bed, _ = firm(12)
     delete_only_the_groups_of_the_namespace(bed, monkeypatch)
     answer(bed, 503, "ServiceUnavailable", is_namespace_check)
     bed.run(25)
     monkeypatch.undo()
-    bed.run(QUIET_SECONDS)
+    bed.run(5)
     assert recycle_state(bed.operator.mirror.group_by_name("staff"))
 
 
@@ -82,8 +95,10 @@ def test_group_waits_for_the_people_if_the_namespace_check_gets_no_answer(monkey
 def test_admission_webhook_that_refuses_or_is_down_does_not_keep_a_leaver(code, reason, seconds):
     bed, names = firm(12)
     answer(bed, code, reason, is_namespace_check)
+    bed.clear_logs()
     delete(bed, names[:1], gap=seconds)
     assert fates(bed, names[:1]) == "g"
+    assert sum(is_namespace_check(each.call) for each in bed.api_transport.calls) <= 2
 
 
 @pytest.mark.parametrize(("people", "fate"), [(1, "g"), (12, "b")])
@@ -156,6 +171,15 @@ def test_moved_person_keeps_account_and_password_by_the_advice_of_the_conflict(p
     delete(bed, [name], gap=5)
     assert bed.ready(USER, name, "team-b") == VERIFIED
     assert (Directory(bed).uuid(name), bed.login(name, CHOSEN)) == (uuid, 200)
+
+
+def test_moved_account_does_not_make_a_leaver_part_of_a_mass_deletion_after_a_restart():
+    bed, names = firm(12)
+    bed.user(names[0], "team-b")
+    delete(bed, names[:1], gap=10)
+    bed.start()
+    delete(bed, names[1:2], gap=5)
+    assert fates(bed, names[:2]) == "bg"
 
 
 def test_object_of_another_team_keeps_a_leavers_access_for_five_minutes_only():
