@@ -35,6 +35,7 @@ from controller.reconcilers.massdeletion.shrinking import (
     find_mass_deletions,
 )
 from controller.reconcilers.massdeletion.wait import (
+    QUIET_SECONDS,
     end_of_wait,
 )
 from controller.watching.queues import PRIORITY_CHANGED, PRIORITY_WAITED, Queues
