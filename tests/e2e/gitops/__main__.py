@@ -1,8 +1,8 @@
 """Runs `make gitops-test`, which tests the GitOps guide with real Argo CD, Flux and lldap.
 
-Each argument is the name of a case in cases.py or pruning.py, which then runs with Argo CD, or
-`flux` for all that runs with Flux. Flux is tested only if KUSTOMIZE_CONTROLLER is the path of its
-kustomize-controller.
+Each argument is the name of a case in cases.py, edits.py or pruning.py, which then runs with Argo
+CD, or `flux` for all that runs with Flux. Flux is tested only if KUSTOMIZE_CONTROLLER is the path
+of its kustomize-controller.
 
 Each tool gets its own API server, on which an admin first follows docs/start.md. No Pods run there,
 so the operator is a local process that uses the chart's settings and service account.
@@ -27,7 +27,7 @@ from controller.process.clock import SystemClock
 from hack.tools import gomodules
 from hack.tools.argocd import VERSION
 from sandbox.controlplane import ASSETS_VARIABLE
-from tests.e2e.gitops import argocd, flux, pruning
+from tests.e2e.gitops import argocd, edits, flux, pruning
 from tests.e2e.gitops.argocd import Application
 from tests.e2e.gitops.cases import CASES, DELAY_SECONDS
 from tests.e2e.gitops.repository import SECONDS
@@ -43,6 +43,7 @@ from tests.support.network import remove_proxy_variables
 NAME = "lldap-operator"
 LLDAP = "0.6.3"
 LOGS = ROOT / "build" / "gitops-test"
+WITH_DEFAULTS = (*pruning.CASES, *edits.CASES)
 ONE_ADMIN = yaml.safe_load((DEPLOY / "chart/setups/one-admin.yaml").read_text())["settings"]
 
 
@@ -55,7 +56,7 @@ def main(names):
     manager = gomodules.find("kube-controller-manager", assets)
     if not (manager and KUBECTL and (assets / "kube-apiserver").exists() and LLDAP in VERSIONS):
         return f"needs kubectl, {ASSETS_VARIABLE} (make envtest) and lldap {LLDAP} in LLDAP_SERVERS"
-    cases = {case.__name__: case for case in (*CASES, *pruning.CASES)}
+    cases = {case.__name__: case for case in (*CASES, *WITH_DEFAULTS)}
     if unknown := set(names) - {*cases, "flux"}:
         return f"no case {', '.join(sorted(unknown))}; there are flux, {', '.join(cases)}"
     program = os.environ.get(flux.VARIABLE, "")
@@ -116,7 +117,7 @@ def play_flux(new_site, program):
         flux.start(stack, site.cluster, site.folder, program)
         with site.start("flux"):
             passed = [play_in_order(site.admin.steps_with_flux())]
-        return passed + play_with_defaults(site, pruning.CASES)
+        return passed + play_with_defaults(site, WITH_DEFAULTS)
 
 
 def play_argo_cd(new_site, cases):
@@ -131,7 +132,7 @@ def play_argo_cd(new_site, cases):
         # Turn off the hold. The cases run in parallel, so their separate deletions would add up.
         with site.start("cases", LLDAP_MASS_DELETION_THRESHOLD="0"):
             passed += play_in_parallel(site, [case for case in cases if case in CASES])
-        passed += play_with_defaults(site, [case for case in cases if case in pruning.CASES])
+        passed += play_with_defaults(site, [case for case in cases if case in WITH_DEFAULTS])
         passed.append(row("delete_the_operator", partial(delete_the_operator, cluster, operator)))
     return passed
 

@@ -19,13 +19,13 @@ from tests.e2e.gitops.repository import wait
 from tests.e2e.gitops.team import EXAMPLE
 from tests.e2e.reallldap.bed import LldapAdmin
 from tests.e2e.reallldap.startpage import APPLY, HOME, VALUES, line_of_page
-from tests.support.appliers import choose_editor
 from tests.support.docsetups import ONE_ADMIN, make_family, own_password
 from tests.support.docshell import Shell
 from tests.support.lldap_session import ADMIN_PASSWORD, simple_login
 from tests.support.people import People
 
 SECRET = "svc-authelia-password"
+PLAN = "kubectl lldap plan accounts || test $? = 1"
 BOTH_GROUPS = ["family", "lldap_strict_readonly"]
 
 
@@ -130,17 +130,12 @@ class GitOpsHandoverBed:
         self._sync()
         assert self._commands_that_warn() == ["doctor"], "Flux skips an unchanged object"
         self._commit_and_remove_group()
-        # Flux skips the removal too, so managedFields still says that Flux has applied the name.
-        assert self._commands_that_warn() == ["plan accounts"]
-        self._remove_group_with_kubectl()
-        return "plan and doctor name the group; after its removal from Git, only plan does"
+        return "plan and doctor name the group; once Flux has applied it, Git can remove it"
 
     def patch_a_group_under_argo_cd(self):
         self._add_group_with_kubectl(sync="OutOfSync")
-        self._commit_and_remove_group(sync="OutOfSync")
-        wait(self._commands_that_warn, ["plan accounts", "doctor"])
-        self._remove_group_with_kubectl()
-        return "plan and doctor name the group, also after its removal from Git"
+        self._commit_and_remove_group()
+        return "plan and doctor name the group; once Argo CD has applied it, Git can remove it"
 
     def _add_group_with_kubectl(self, **expected):
         patch = json.dumps({"spec": {"groups": BOTH_GROUPS}})
@@ -152,18 +147,13 @@ class GitOpsHandoverBed:
         wait(lambda: self._groups("carol"), set(BOTH_GROUPS))
         assert self._commands_that_warn() == ["plan accounts", "doctor"]
 
-    def _commit_and_remove_group(self, **expected):
+    def _commit_and_remove_group(self):
         """Add the group to Git as `doctor` advises, and then take the group out of Git again."""
         self._edit("people/users/carol", {"annotations": {"note": "any"}}, groups=BOTH_GROUPS)
         self._sync()
         assert self._commands_that_warn() == []
         self._edit("people/users/carol", groups=["family"])
-        self._sync(**expected)
-        assert self._groups("carol") == set(BOTH_GROUPS)
-
-    def _remove_group_with_kubectl(self):
-        editor = choose_editor("- lldap_strict_readonly", "")
-        self.type(editor, "kubectl -n people edit lldapuser carol")
+        wait(lambda: "leaves lldap_strict_readonly" in self.type(PLAN))
         self._sync()
         self._assert_nothing_lost()
 
