@@ -175,3 +175,10 @@ def test_plan_does_not_print_the_warning_with_a_time_of_its_simulation():
     bed = firm([*THREE, "dee"])
     said = str(planning.report(bed, [manifestfiles.user("dee")], "--prune"))
     assert ("move to the recycle bin" in said, "would report" in said) == (True, False)
+
+
+def test_account_that_waits_for_an_object_of_another_namespace_is_reported():
+    bed = firm(["ann"])
+    apply(bed, ["ann"], "team-b")
+    prune(bed, ["ann"])
+    assert reports(bed) == (1, 1, 1)
