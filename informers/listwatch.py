@@ -139,20 +139,16 @@ class ListWatch:
         *,
         metadata_only: bool = False,
         never_older: bool = False,
-        label_selector: str = "",
-        field_selector: str = "",
     ) -> None:
         self._client = client
         self._path = path
         self._never_older = never_older
         self._accept_list = METADATA_LIST if metadata_only else JSON
         self._accept_watch = METADATA_ONE if metadata_only else JSON
-        selectors = [("labelSelector", label_selector), ("fieldSelector", field_selector)]
-        self._selectors = [(name, value) for name, value in selectors if value]
 
     def list(self, resource_version: str, limit: int, continue_token: str) -> ListPage:
         """Get one page of the list."""
-        query = [*self._selectors]
+        query: list[tuple[str, str]] = []
         if limit:
             query.append(("limit", str(limit)))
         if continue_token:
@@ -167,7 +163,6 @@ class ListWatch:
     def watch(self, resource_version: str, timeout_seconds: int) -> RestWatchStream:
         """Open a watch of the changes after `resource_version`."""
         query = [
-            *self._selectors,
             ("watch", "true"),
             ("resourceVersion", resource_version),
             ("allowWatchBookmarks", "true"),

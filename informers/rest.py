@@ -69,10 +69,7 @@ class RestClient:
     - ConnectionFailed, DeadlineExceeded or AnswerTooLarge from the transport;
     - StatusError for a status other than 2xx;
     - UnexpectedAnswer for a 2xx response whose body is not a JSON object;
-    - any exception that the `fence` callback raises.
-
-    `fence` is called just before each write is sent, and stops the write by raising. For example,
-    the operator uses it to keep a leader that has lost its lease from writing.
+    - any exception that the callback given to `fenced` raises.
     """
 
     def __init__(
@@ -80,7 +77,6 @@ class RestClient:
         transport: Transport,
         *,
         call_seconds: float,
-        fence: BeforeSend | None = None,
         host: str = "none",
         metrics: RestMetrics | None = None,
         monotonic: Callable[[], float] = time.monotonic,
@@ -91,7 +87,7 @@ class RestClient:
         """
         self._transport = transport
         self._call_seconds = call_seconds
-        self._fence = fence
+        self._fence: BeforeSend | None = None
         self._host = host
         self._metrics = metrics
         self._monotonic = monotonic
@@ -110,7 +106,8 @@ class RestClient:
     def fenced(self, fence: BeforeSend) -> "RestClient":
         """Return a copy of this client that calls `fence` before each write.
 
-        The callback can stop the write by raising. It replaces any fence that this client has.
+        The callback can stop the write by raising. For example, the operator uses it to keep a
+        leader that has lost its lease from writing. It replaces any fence that this client has.
         """
         other = copy.copy(self)
         other._fence = fence  # noqa: SLF001 - `other` is an instance of this class.

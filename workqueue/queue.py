@@ -165,9 +165,9 @@ class Queue(Generic[K]):
       rises, the key moves behind the keys that already have the new priority.
     - After `shut_down`, new keys are dropped, but workers can still take the queued keys.
 
-    All methods are thread-safe, and only `get` and `shut_down_with_drain` block. Call `done` once
-    for each item. Do not use the queue in a signal handler, because the handler would deadlock if
-    it interrupted a thread that holds the queue's lock.
+    All methods are thread-safe, and only `get` blocks. Call `done` once for each item. Do not use
+    the queue in a signal handler, because the handler would deadlock if it interrupted a thread
+    that holds the queue's lock.
 
     The `wake` callback is called once for each key that becomes ready, so that one worker pool can
     wait for several queues. With `wake_on_rise`, it is also called when the priority of a ready key
@@ -191,7 +191,7 @@ class Queue(Generic[K]):
         # This lock guards the mutable state below. Only the checks for an empty `_wanted` in
         # `try_get` and `head` do not take it.
         self._lock = threading.Lock()
-        # `get` and `shut_down_with_drain` wait on this condition.
+        # `get` waits on this condition.
         self._condition = threading.Condition(self._lock)
         # This maps each key that still has to be processed to its priority and a time. The time is
         # when the key was queued or, for a delayed key, when it is due. Each of these keys is also
@@ -206,7 +206,6 @@ class Queue(Generic[K]):
         self._adds = 0
         self._retries = 0
         self._shutting_down = False
-        self._draining = False
         self._observer = metrics.register(name, self.stats) if name else None
 
     def add(self, key: K, priority: int = 0, *, overtake: bool = True) -> None:
@@ -275,8 +274,6 @@ class Queue(Generic[K]):
             ready = self._is_queued_locked(key)
             if ready:
                 self._make_ready_locked(key)
-            if self._draining:
-                self._condition.notify_all()
         if self._observer is not None:
             self._observer.work_duration(seconds)
         if ready:
@@ -285,32 +282,14 @@ class Queue(Generic[K]):
     def shut_down(self) -> None:
         """Stop accepting keys, and drop the delayed keys.
 
-        Threads that are blocked in `get` or `shut_down_with_drain` stop waiting.
+        Threads that are blocked in `get` stop waiting.
         """
         with self._lock:
-            self._shut_down_locked(draining=False)
-
-    def shut_down_with_drain(self, timeout: float) -> bool:
-        """Shut down, and wait up to `timeout` seconds until all queued keys are processed.
-
-        The workers must keep taking keys during the wait. Returns False if keys are still
-        unfinished when the timeout expires or another thread calls `shut_down`.
-        """
-        with self._lock:
-            self._shut_down_locked(draining=True)
-            deadline = self._clock.monotonic() + timeout
-            while self._draining and not self._idle_locked():
-                left = deadline - self._clock.monotonic()
-                if left <= 0:
-                    break
-                self._clock.wait(self._condition, left)
-            return self._idle_locked()
-
-    @property
-    def shutting_down(self) -> bool:
-        """Whether the queue was shut down."""
-        with self._lock:
-            return self._shutting_down
+            self._shutting_down = True
+            while (key := self._delayed.first()) is not None:
+                self._delayed.remove(key)
+                del self._wanted[key]
+            self._condition.notify_all()
 
     def head(self) -> int | None:
         """Return the priority of the next ready key, or None if no key is ready."""
@@ -328,7 +307,7 @@ class Queue(Generic[K]):
     def idle(self) -> bool:
         """Return whether no key is queued, delayed or being processed."""
         with self._lock:
-            return self._idle_locked()
+            return not self._wanted and not self._processing
 
     def stats(self) -> QueueStats:
         """Return a snapshot of the queue's statistics, for metrics."""
@@ -354,17 +333,6 @@ class Queue(Generic[K]):
                 moved += self._add_locked(key, self._wanted[key][0])
             yield now
         self._call_wake(moved)
-
-    def _shut_down_locked(self, *, draining: bool) -> None:
-        self._shutting_down = True
-        self._draining = draining
-        while (key := self._delayed.first()) is not None:
-            self._delayed.remove(key)
-            del self._wanted[key]
-        self._condition.notify_all()
-
-    def _idle_locked(self) -> bool:
-        return not self._wanted and not self._processing
 
     def _is_queued_locked(self, key: K) -> bool:
         """Return whether `key` is ready, or will be ready as soon as its worker calls `done`."""

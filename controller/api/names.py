@@ -20,8 +20,6 @@ DEFAULT_INSTANCE: Final = "default"
 # The instance name is the value of INSTANCE_LABEL, so it could have at most 63 characters. The
 # lower limit leaves room in the names that contain it, such as `INSTANCE--lldap-admin`.
 INSTANCE_MAX_LENGTH: Final = 40
-# An instance name must be a DNS label of at most INSTANCE_MAX_LENGTH characters.
-INSTANCE_PATTERN: Final = "^[a-z0-9]([a-z0-9-]{0,38}[a-z0-9])?$"
 
 # Argo CD and Helm write the first two annotations on the objects that they apply. Helm does not
 # delete an object whose third annotation says "keep".

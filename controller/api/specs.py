@@ -95,8 +95,6 @@ class GroupSpec:
     display_name: str
     attributes: Attributes
     deletion_policy: DeletionPolicy | None
-    allowed_namespaces: tuple[str, ...] = ()
-    include_groups: tuple[str, ...] = ()
 
     @classmethod
     def parse(cls, obj: Mapping[str, Any]) -> Self:
@@ -104,8 +102,6 @@ class GroupSpec:
         spec = _spec(LLDAP_GROUP, obj)
         return cls(
             display_name=spec["displayName"],
-            allowed_namespaces=tuple(spec.get("allowedNamespaces", ())),
-            include_groups=tuple(spec.get("includeGroups", ())),
             attributes=_attributes(spec),
             deletion_policy=_deletion_policy(spec),
         )

@@ -293,10 +293,6 @@ class Harness(Generic[C]):
         """
         return self._report.hold(resource, reason, message)
 
-    def refuse(self, resource: Resource, error: Exception, *, told: bool = True) -> Result:
-        """Report `error` like a handler's failure. `told=False` suppresses its Warning event."""
-        return self._report.failure(resource, error, event=told)
-
 
 def _deletion_policy(resource: Resource, handler: object) -> str:
     if isinstance(handler, DeletionPolicyProvider):

@@ -136,7 +136,7 @@ class Reporter:
 
     # --- failures ------------------------------------------------------------------------
 
-    def failure(self, resource: Resource, error: Exception, *, event: bool = True) -> Result:
+    def failure(self, resource: Resource, error: Exception) -> Result:
         """Set Ready to False because of `error`, and return when to retry the object.
 
         An error that `HarnessConfig.passing` accepts is retried without being reported.
@@ -152,7 +152,7 @@ class Reporter:
         before = resource.raw
         unwritten = self._try_write(resource)
         still_waits = rule.seconds == UNTIL_WOKEN and resource.raw is before
-        if event and not still_waits and self._is_overdue(resource, failure.reason):
+        if not still_waits and self._is_overdue(resource, failure.reason):
             emit_warning(self._config.recorder, resource, failure.reason, failure.message)
         if unwritten is None:
             return retry

@@ -8,7 +8,6 @@ from controller.api import (
     GROUP,
     INSTANCE_LABEL,
     INSTANCE_MAX_LENGTH,
-    INSTANCE_PATTERN,
     KINDS,
     LLDAP_GROUP,
     LLDAP_USER,
@@ -78,7 +77,8 @@ def test_each_policy_fails_closed_and_matches_the_expected_resources():
 def test_policy_files_use_same_labels_annotations_and_verbs_as_api_constants():
     texts = {file.stem: file.read_text() for file in FOLDER.glob("*.yaml")}
     assert f"'{INSTANCE_LABEL}'" in texts["instance-label"]
-    assert f"'{INSTANCE_PATTERN}'" in texts["instance-label"]
+    # The pattern counts the characters between the first and the last one.
+    assert f"{{0,{INSTANCE_MAX_LENGTH - 2}}}" in texts["instance-label"]
     assert f"at most {INSTANCE_MAX_LENGTH} " in texts["instance-label"]
     assert f"'{BUILT_IN_ANNOTATION}'" in texts["built-in"]
     assert str(list(CONDITION_TYPES)) in texts["status"]

@@ -13,14 +13,13 @@ def test_list_sends_resource_version_or_continue_token_but_never_both():
     transport = FakeTransport(
         body=b'{"metadata": {"resourceVersion": "7", "continue": ""}, "items": []}'
     )
-    source = ListWatch(client(transport), "/users", label_selector="a=b", field_selector="c=d")
+    source = ListWatch(client(transport), "/users")
     assert source.list("0", 500, "") == ([], "7", "")
-    selectors = [("labelSelector", "a=b"), ("fieldSelector", "c=d")]
-    assert transport.asked["query"] == [*selectors, ("limit", "500"), ("resourceVersion", "0")]
+    assert transport.asked["query"] == [("limit", "500"), ("resourceVersion", "0")]
     source.list("0", 500, "token")
-    assert transport.asked["query"] == [*selectors, ("limit", "500"), ("continue", "token")]
+    assert transport.asked["query"] == [("limit", "500"), ("continue", "token")]
     source.list("", 0, "")
-    assert transport.asked["query"] == selectors
+    assert transport.asked["query"] == []
     assert transport.asked["timeout"] == 65.0
 
 

@@ -63,7 +63,7 @@ def test_fence_callback_receives_timeout_of_each_write_and_can_abort_the_write(m
             raise LostError
 
     transport = FakeTransport()
-    rest = client(transport, fence=fence)
+    rest = client(transport).fenced(fence)
     options = {"content_type": PatchType.MERGE} if method == "PATCH" else {}
     call = getattr(rest, method.lower())
     call("/x", {}, **options)

@@ -18,7 +18,7 @@ def run_reading(bed, *words, answer=lambda _call: None, **options):
     """
     api, writes = bed.operators_transport(), []
     api.before = answer
-    rest = RestClient(api, call_seconds=8, fence=writes.append)
+    rest = RestClient(api, call_seconds=8).fenced(writes.append)
     with patch.object(sources, "raise_on_write", writes.append):
         ran = run_on(bed, *words, rest=rest, **options)
     assert writes == []

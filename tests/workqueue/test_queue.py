@@ -300,30 +300,6 @@ def test_shutdown_at_any_moment_lets_all_workers_and_producers_finish(start):
         assert queue.idle()
 
 
-@pytest.mark.parametrize("end", ["done", "timeout", "shut_down"])
-def test_shut_down_with_drain_waits_for_queued_and_in_progress_keys(clock, start, end):
-    queue = new_queue(clock)
-    queue.add("a")
-    queue.try_get()
-    queue.add("a")
-    queue.add_after("delayed", 1)
-    assert not queue.shutting_down
-    drain = start(queue.shut_down_with_drain, 30)
-    eventually(lambda: clock.waiters == 1)
-    assert queue.shutting_down
-    queue.add("late")
-    if end == "done":
-        queue.done("a")
-        assert queue.try_get().key == "a"
-        assert not drain.done()
-        queue.done("a")
-    elif end == "timeout":
-        clock.advance(30)
-    else:
-        queue.shut_down()
-    assert drain.result(SECONDS) is (end == "done")
-
-
 @pytest.mark.parametrize(("on_rise", "expected"), [(True, 2), (False, 1)])
 def test_raising_priority_calls_wake_callback_only_with_wake_on_rise(clock, on_rise, expected):
     wakes = []

@@ -95,7 +95,7 @@ def start_fenced(bed, fence):
     )
     clients = [ClientV07(random=os.urandom, stretch=bed.stretch), ClientV40()]
     bed.start(
-        rest=RestClient(bed.api_transport, call_seconds=CALL_SECONDS, fence=fence),
+        rest=RestClient(bed.api_transport, call_seconds=CALL_SECONDS).fenced(fence),
         session=session,
         passwords=Passwords(session, own, clients),
     )
