@@ -5,10 +5,10 @@ import pytest
 from controller.api import BUILT_IN_ANNOTATION, INSTANCE_LABEL
 from tests.acceptance.observations import event_reasons, status_patch_types
 from tests.support.accounts import attributes
-from tests.support.directory import Directory
+from tests.support.directory import Directory, invitation
 from tests.support.groups import before, group_ids, group_values
 from tests.support.kubectl import APPLY
-from tests.support.lifecycle import VERIFIED, VIRTUAL, alice_in_devs, becomes, delete
+from tests.support.lifecycle import VERIFIED, VIRTUAL, alice_in_devs, becomes, delete, goes
 
 pytestmark = pytest.mark.short
 
@@ -35,15 +35,15 @@ def test_new_group_gets_lldap_group_finalizer_and_status(bed, directory):
     assert status_patch_types(bed, "devs") == {APPLY}
 
 
-def test_existing_group_is_adopted_only_if_empty(bed):
+def test_existing_group_is_adopted_only_with_an_invitation(bed):
     directory = Directory(bed)
     directory.make_user("boss")
-    directory.make_group("board", "boss")
+    directory.make_group("board", "boss", owner_attr=invitation("board"))
     directory.make_group("empty")
     bed.group("board")
     bed.group("empty")
-    becomes(bed, "LldapGroup", "board", ("False", "NotAdopted"))
-    becomes(bed, "LldapGroup", "empty")
+    becomes(bed, "LldapGroup", "board")
+    becomes(bed, "LldapGroup", "empty", ("False", "NotAdopted"))
     delete(bed, "LldapGroup", "board")
     delete(bed, "LldapGroup", "empty")
     assert directory.members("board") == {"boss"}
@@ -139,6 +139,22 @@ def test_deleting_lldapgroup_deletes_its_group_in_lldap(bed, directory):
     becomes(bed, "LldapGroup", "devs")
     delete(bed, "LldapGroup", "devs")
     assert not directory.has_group("devs")
+
+
+def test_mass_deletion_keeps_groups_in_recycle_bin_until_they_are_applied_again(bed, directory):
+    names = ("devs", "ops", "sales")
+    for name in names:
+        bed.group(name)
+        becomes(bed, "LldapGroup", name)
+    directory.make_user("bob", "devs")
+    uuid = directory.group_uuid("devs")
+    bed.delete("LldapGroup", "")
+    for name in names:
+        goes(bed, "LldapGroup", name)
+    assert "Recycled" in event_reasons(bed, "LldapGroup devs")
+    bed.group("devs")
+    becomes(bed, "LldapGroup", "devs")
+    assert (directory.group_uuid("devs"), directory.members("devs")) == (uuid, {"bob"})
 
 
 def test_cleanup_succeeds_when_lldap_reports_group_not_found(bed, directory):

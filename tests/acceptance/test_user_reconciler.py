@@ -1,6 +1,7 @@
 """Tests the required behaviour of an LldapUser: apply, passwords, schemas, cleanup and errors."""
 
 import hashlib
+from functools import partial
 
 import pytest
 
@@ -10,7 +11,7 @@ from sandbox.lldap.faults import answer, refuse
 from tests.acceptance.observations import event_reasons, retry_delays, status_patch_types
 from tests.support.accounts import account, attributes, has_account, refused, with_password
 from tests.support.bed import Bed
-from tests.support.directory import Directory
+from tests.support.directory import Directory, invitation
 from tests.support.groups import attribute_names, before, make_attribute
 from tests.support.kubectl import APPLY
 from tests.support.lifecycle import (
@@ -50,9 +51,17 @@ def test_new_user_gets_account_password_finalizer_and_status(bed):
     assert bed.login("alice", "another") == 401
 
 
-def test_existing_account_is_adopted_and_kept_after_lldapuser_is_deleted(bed):
-    directory = Directory(bed)
+def test_existing_account_is_left_alone_without_an_invitation(bed, directory):
     directory.make_user("alice")
+    unchanged = directory.user("alice")
+    bed.user("alice", displayName="Adopted")
+    becomes(bed, "LldapUser", "alice", ("False", "NotAdopted"))
+    delete(bed, "LldapUser", "alice")
+    assert directory.user("alice") == unchanged
+
+
+def test_invited_account_is_adopted_and_kept_after_lldapuser_is_deleted(bed, directory):
+    directory.make_user("alice", owner_attr=invitation("alice"))
     uuid = directory.uuid("alice")
     bed.user("alice", displayName="Adopted")
     becomes(bed, "LldapUser", "alice")
@@ -63,8 +72,9 @@ def test_existing_account_is_adopted_and_kept_after_lldapuser_is_deleted(bed):
     assert bed.login("alice", "alice's own password") == 200
 
 
-def test_account_is_adopted_and_updated_when_create_user_reports_duplicate(bed, directory):
-    bed.lldap.hooks.append(before("createUser", lambda: directory.make_user("alice")))
+def test_invited_account_is_adopted_when_create_user_reports_duplicate(bed, directory):
+    make_alice = partial(directory.make_user, "alice", owner_attr=invitation("alice"))
+    bed.lldap.hooks.append(before("createUser", make_alice))
     bed.user("alice", displayName="Alice")
     becomes(bed, "LldapUser", "alice")
     assert bed.mutations().count("createUser") == 1
@@ -277,6 +287,23 @@ def test_cleanup_deletes_account_unless_policy_is_retain(bed):
         delete(bed, "LldapUser", name)
         assert Directory(bed).has_user(name) is (name == "retained")
         assert Directory(bed).owner_attr(name) is None
+
+
+def test_mass_deletion_keeps_accounts_in_recycle_bin_until_they_are_applied_again(bed, directory):
+    names = ("alice", "bob", "carol")
+    for name in names:
+        bed.user(name)
+        becomes(bed, "LldapUser", name)
+    uuids = [directory.uuid(name) for name in names]
+    bed.lldap.set_password("alice", "her own password")
+    bed.delete("LldapUser", "")
+    for name in names:
+        goes(bed, "LldapUser", name)
+    assert "Recycled" in event_reasons(bed, "LldapUser alice")
+    bed.user("alice")
+    becomes(bed, "LldapUser", "alice")
+    assert [directory.uuid(name) for name in names] == uuids
+    assert bed.login("alice", "her own password") == 200
 
 
 def test_cleanup_succeeds_when_lldap_reports_user_not_found(bed, directory):

@@ -92,7 +92,7 @@ def test_deleting_owner_deletes_account_when_unnamed_successor_is_in_dry_run():
     bed.annotate("LldapUser", "second", DRY_RUN_ANNOTATION)
     bed.settle()
     bed.delete("LldapUser", "first")
-    bed.settle()
+    bed.settle_deletions()
     assert not bed.exists("LldapUser", "first")
     assert not Directory(bed).has_user("alice")
 
@@ -147,7 +147,7 @@ def test_account_is_deleted_when_successor_exists_only_in_stale_informer_cache()
     for registration in users.registrations:
         registration.step()
     bed.operator.pool.try_step()
-    bed.settle()
+    bed.settle_deletions()
     assert not bed.exists("LldapUser", "first")
     assert not directory.has_user("alice")
 
@@ -220,7 +220,7 @@ def test_extra_reconcile_of_deleted_owner_emits_no_left_alone_event_after_handov
 
         bed.api_transport.before = again
         bed.delete(kind, "first")
-        bed.settle()
+        bed.settle_deletions()
         assert bed.ready(kind, "second") == ("True", "Verified")
     assert "HandedOver" in bed.events.reasons()
     assert "LeftAlone" not in bed.events.reasons()

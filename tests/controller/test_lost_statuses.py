@@ -62,7 +62,7 @@ def test_manual_first_name_is_kept_when_spec_edit_is_reverted_before_status_writ
 
 
 def test_adopted_account_keeps_display_name_when_spec_edit_is_reverted_mid_reconcile():
-    bed = Bed()
+    bed = Bed(adoption=Adoption.IF_UNPRIVILEGED)
     Directory(bed).make_user("alice")
     seen(bed)
     plain = {"username": "alice", "email": "alice@by-hand.example", "passwordPolicy": "Ignore"}
@@ -153,7 +153,7 @@ def test_no_password_is_set_when_manage_policy_is_reverted_before_status_write()
 
 @pytest.mark.parametrize("policy", ["Ignore", "Manage", "InitialOnly"])
 def test_recreating_deleted_account_needs_at_most_two_status_writes(policy):
-    bed = Bed()
+    bed = Bed(recreate_deleted_accounts=True)
     settled_user(bed, policy=policy)
     bed.run(5)
     forget_the_past(bed)

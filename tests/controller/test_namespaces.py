@@ -48,7 +48,7 @@ def content(bed):
 
 
 def test_objects_become_ready_after_watched_namespace_is_deleted_and_recreated():
-    bed = Bed(namespaces=frozenset({"team-a", "team-b", "lldap-system"}))
+    bed = Bed(namespaces=frozenset({"team-a", "team-b", "lldap-system"}), recycle_bin_seconds=0)
     fill(bed, "Delete")
     bed.user("other", "team-b")
     bed.run(40)

@@ -43,7 +43,7 @@ def test_message_names_pause_or_dry_run_annotation_that_blocks_deletion(bed):
     bed.settle()
     for name in ("alice", "bob"):
         bed.delete("LldapUser", name)
-    bed.settle()
+    bed.settle_deletions()
     paused, dry = bed.message("LldapUser", "alice"), bed.message("LldapUser", "bob")
     assert "and its deletion waits, until" in paused
     assert PAUSED_ANNOTATION in paused

@@ -407,7 +407,7 @@ def test_password_reset_does_not_wait_in_the_line_of_logouts():
 @pytest.mark.parametrize("lldap", ["SQLite", "MariaDB", "0.6.2"])
 @pytest.mark.parametrize("settings", [{}, BIN], ids=["for good", "recycle bin"])
 def test_deletion_of_a_disabled_person_finishes_the_waiting_logout(settings, lldap):
-    bed = Bed(whole_seconds=lldap == "MariaDB", **settings)
+    bed = Bed(whole_seconds=lldap == "MariaDB", **{"recycle_bin_seconds": 0} | settings)
     bed.lldap.hooks += [without_dates] if lldap == "0.6.2" else []
     names = people(bed, 3)
     sessions = logged_in(bed, names)
@@ -451,7 +451,7 @@ def test_lock_out_is_not_lost_if_the_pause_ends_while_its_status_is_written():
 
 @pytest.mark.parametrize("restarts", [False, True])
 def test_deletion_of_an_lldap_user_goes_before_new_people_but_not_before_a_lock_out(restarts):
-    bed = Bed()
+    bed = Bed(recycle_bin_seconds=0)
     deleted, leaver = people(bed, 2)
     for number in range(3):
         bed.user(f"new-{number}")

@@ -8,7 +8,7 @@ import pytest
 from controller.api import KINDS
 from controller.configuration.values import Adoption
 from tests.support.bed import CLUSTER, Bed
-from tests.support.directory import Directory, owner_attr
+from tests.support.directory import Directory, invitation, owner_attr
 
 SECRET = {"name": "pw", "key": "password"}
 LOGINS = {"alice": "first-password", "bob": "first-password", "carol": "carols-own-password"}
@@ -22,8 +22,8 @@ def fill(bed):
     changes her own password.
     """
     directory = Directory(bed)
-    directory.make_user("old")
-    directory.make_group("hand")
+    directory.make_user("old", owner_attr=invitation("old"))
+    directory.make_group("hand", owner_attr=invitation("hand"))
     bed.secret("pw", b"first-password")
     bed.schema("costcenter")
     for name, policy in (("alice", "Manage"), ("bob", "InitialOnly"), ("carol", "InitialOnly")):

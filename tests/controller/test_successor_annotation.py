@@ -69,7 +69,8 @@ def test_stale_annotation_gives_the_account_to_no_object_of_another_namespace(st
     uuid = Directory(bed).uuid("carol")
     carol(bed, "team-b/carol")
     delete(bed, "team-a/carol")
-    assert Directory(bed).uuid("carol") != uuid
+    assert (owner(bed), Directory(bed).uuid("carol")) == ("team-a/carol", uuid)
+    assert bed.ready(USER, "carol", "team-b") == ("False", "Conflict")
 
 
 def test_named_successor_is_preferred_to_an_older_object_of_the_same_namespace():
@@ -154,7 +155,7 @@ def test_named_successor_is_told_that_it_is_next_in_line(annotates_first):
 @pytest.mark.parametrize("successor", ["team-b/carol", None])
 @pytest.mark.parametrize("paused", ["false", "true"])
 def test_deleting_a_copy_that_inherited_a_retained_account_keeps_the_account(paused, successor):
-    bed = Bed()
+    bed = Bed(adoption=Adoption.IF_UNPRIVILEGED)
     carol(bed, "team-a/carol", successor, deletionPolicy="Retain")
     bed.lldap.set_password("carol", OWN_PASSWORD)
     carol(bed, "team-a/copy", annotations={PAUSED_ANNOTATION: paused})

@@ -17,8 +17,8 @@ SAMPLES = 15
 SECONDS = 1300
 
 
-def bed_of_examples(seed=1):
-    bed = Bed(seed=seed, virtual_group_namespace=OPERATOR_NAMESPACE)
+def bed_of_examples(seed=1, **settings):
+    bed = Bed(seed=seed, virtual_group_namespace=OPERATOR_NAMESPACE, **settings)
     body = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": OPERATOR_NAMESPACE}}
     bed.admin.post("/api/v1/namespaces", body)
     bed.start(own_namespace=OPERATOR_NAMESPACE)
@@ -99,7 +99,7 @@ def test_example_manifests_cover_every_kind():
 @pytest.mark.sampled(every=4, ci=4)
 def test_examples_applied_and_deleted_in_any_order_leave_lldap_unchanged(seed):
     chance = random.Random(seed)
-    bed = bed_of_examples(seed)
+    bed = bed_of_examples(seed, recycle_bin_seconds=0)
     before = everything(bed)
     wanted = documents()
     chance.shuffle(wanted)

@@ -11,18 +11,18 @@ work, and then checks the result:
     assert "createUser" in bed.mutations()
 
 `settle` does not move the clock. Use `run` or `until` if the result depends on a retry, a timer or
-a resync. The methods that apply and read objects are inherited from `Kubectl` in kubectl.py.
+a resync. With the shipped defaults, the deletion of an LldapUser or LldapGroup has such a timer, so
+call `settle_deletions` after it. The methods that apply and read objects are inherited from
+`Kubectl` in kubectl.py.
 """
 
 import functools
 import os
 import random
-from dataclasses import fields
 from pathlib import Path
 
 from controller.api import KINDS
 from controller.configuration.settings import Settings
-from controller.configuration.values import Adoption
 from controller.operator import Dependencies, Operator
 from controller.telemetry.events import EventRecorder
 from controller.telemetry.metrics import Metrics
@@ -45,19 +45,12 @@ ROOT = Path(__file__).parents[2]
 HASH_KEY_FILE = ROOT / "tests/data/hash-key"
 HASH_KEY = HASH_KEY_FILE.read_bytes()
 CALL_SECONDS = 8.0
+# A lone deletion waits this long for further deletions in its namespace.
+DELETION_SECONDS = 3
 CLUSTER = "cluster-1"
 NAMESPACES = ("lldap-system", "team-a", "team-b")
 # These are the lldap operations that the operator's periodic health check sends.
 CHECK = ("user", "group")
-# A bed has these settings unless its test names others. With them, an object adopts, creates and
-# deletes at once, so that a test of another subject needs no invitation and no wait.
-AT_ONCE = {
-    "adoption": Adoption.IF_UNPRIVILEGED,
-    "recreate_deleted_accounts": True,
-    "recycle_bin_seconds": 0.0,
-}
-# `Bed(**SHIPPED)` has the defaults of an installation that sets nothing but lldap's address.
-SHIPPED = {each.name: each.default for each in fields(Settings) if each.name in AT_ONCE}
 
 
 @functools.cache
@@ -107,7 +100,7 @@ class Bed(Kubectl):
     With `installed=True`, the operator has only the permissions of its shipped Roles, and the API
     server enforces the shipped admission policies. With `whole_seconds=True`, lldap stores
     timestamps without fractions of a second. `seed` seeds the random number generators. Other
-    keyword arguments set fields of the operator's `Settings`, on top of `AT_ONCE`.
+    keyword arguments set fields of the operator's `Settings`. The rest have the shipped defaults.
     """
 
     # The operator's requests appear under this name in lldap's log.
@@ -180,7 +173,6 @@ class Bed(Kubectl):
                 "cluster": CLUSTER,
                 "own_user": "admin",
                 "virtual_group_namespace": "lldap-system",
-                **AT_ONCE,
                 **self._settings,
                 **options.pop("settings", {}),
             }
@@ -205,6 +197,11 @@ class Bed(Kubectl):
         }
         self.operator = Operator(Dependencies(**parts))
         return self.operator
+
+    def configure(self, **settings):
+        """Restart the operator with these fields of `Settings`, which later restarts keep too."""
+        self._settings = self._settings | settings
+        self.start()
 
     def operators_transport(self):
         """Return a new API server transport for the operator, with its own log and hooks."""
@@ -267,6 +264,10 @@ class Bed(Kubectl):
             self.clock.advance(step)
             passed += step
             self.settle()
+
+    def settle_deletions(self):
+        """Settle, and run for as long as a deletion waits for further deletions."""
+        self.run(DELETION_SECONDS, step=DELETION_SECONDS)
 
     def until(self, condition, seconds=60.0):
         """Run the operator and advance the clock until `condition()` is true.

@@ -135,6 +135,8 @@ class Directory:
 
         In lldap, even an unprivileged user can remove this attribute from their own account.
         """
+        if owner_attr:
+            self._add_mark_attribute()
         with self._bed.lldap.database() as store:
             table = store.state.users
             _set_mark(store.state.users.row(user_id), owner_attr)
@@ -201,6 +203,11 @@ def owner_attr(
 ):
     """Return the value of the owner attribute (`kubernetes-owner`) for the given object."""
     return f"{origin} {cluster} {instance} {namespace}/{name} {uid}"
+
+
+def invitation(name, namespace="team-a"):
+    """Return the value of the owner attribute that invites the given object to adopt."""
+    return f"invite default {namespace}/{name}"
 
 
 BUILT_IN = BUILT_IN_GROUPS

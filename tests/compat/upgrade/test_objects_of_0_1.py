@@ -88,6 +88,7 @@ def test_objects_from_0_1_0_can_be_edited_and_reconciled_after_upgrade(bed):
 
 
 def test_deleting_0_1_0_objects_deletes_only_accounts_and_groups_the_operator_created(bed):
+    bed.configure(recycle_bin_seconds=0)
     for kind, name in reversed(OBJECTS):
         bed.delete(kind, name)
     bed.run(60)

@@ -171,6 +171,7 @@ def test_group_moved_before_upgrade_keeps_members_until_spec_changes(payroll):
 
 def test_retained_user_keeps_retained_group_when_both_move_to_other_namespace(payroll):
     bed = payroll
+    bed.configure(adoption=Adoption.IF_UNPRIVILEGED)
     for kind, name in (("LldapUser", "bob"), ("LldapGroup", "payroll")):
         bed.merge(kind, name, {"spec": {"deletionPolicy": "Retain"}}, "team-b")
         bed.delete(kind, name, "team-b")
@@ -294,7 +295,7 @@ def test_group_of_other_namespace_gets_no_members_by_reusing_name_of_renamed_gro
 
 def former_carol(namespace):
     """Return a test bed with the account carol, retained from an LldapUser in `namespace`."""
-    bed = Bed()
+    bed = Bed(adoption=Adoption.IF_UNPRIVILEGED)
     allow(bed, ADMINS, "team-a")
     bed.group("payroll")
     bed.group("wiki", includeGroups=["payroll"])

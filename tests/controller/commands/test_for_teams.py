@@ -13,7 +13,7 @@ from informers import RestClient
 from sandbox.apiserver.transport import InProcessTransport
 from tests.support.bed import CALL_SECONDS
 from tests.support.commandline import BedServers, operator_settings, run_on
-from tests.support.directory import Directory
+from tests.support.directory import Directory, invitation
 from tests.support.kubebed import status_answer
 from tests.support.oneadmin import USER
 from tests.support.setups import DEFAULTS, bed_for, with_both_setups
@@ -39,7 +39,8 @@ def adoptable(bed):
     return (code, out.splitlines()[-1]), [each.rpartition(": ")[2] for each in notes]
 
 
-def test_doctor_notes_exactly_the_accounts_that_another_namespace_can_adopt(bed):
+def test_doctor_notes_exactly_the_accounts_that_another_namespace_can_adopt(bed, setup):
+    expected = [] if setup == DEFAULTS else ["sam"]
     web_ui = Directory(bed)
     trusted = bed.operator.settings.virtual_group_namespace
     result, notes = adoptable(bed)
@@ -53,7 +54,7 @@ def test_doctor_notes_exactly_the_accounts_that_another_namespace_can_adopt(bed)
     web_ui.make_user("reader", "lldap_strict_readonly")
     web_ui.make_user("paid", "payroll")
     web_ui.make_user("invited", owner_attr="invite default team-a/invited")
-    assert adoptable(bed) == (result, ["sam"])
+    assert adoptable(bed) == (result, expected)
 
     for settings in ({"adoption": Adoption.NEVER}, {"namespaces": frozenset({trusted})}):
         bed.start(settings=settings)
@@ -63,7 +64,7 @@ def test_doctor_notes_exactly_the_accounts_that_another_namespace_can_adopt(bed)
     for name in names:
         bed.user(name, "team-b")
     bed.run(40, step=10)
-    assert [each for each in names if bed.ready(USER, each, "team-b")[0] == "True"] == ["sam"]
+    assert [each for each in names if bed.ready(USER, each, "team-b")[0] == "True"] == expected
 
 
 def test_doctors_advice_for_a_first_admin_works_without_allowing_another_namespace(bed):
@@ -181,7 +182,7 @@ def test_password_of_moved_user_says_that_its_secret_may_have_stayed_behind(bed)
 
 @pytest.mark.parametrize("may_read_secrets", [True, False])
 def test_plan_warns_of_replaced_password_only_if_it_can_compare_it(bed, tmp_path, may_read_secrets):
-    Directory(bed).make_user("sam")
+    Directory(bed).make_user("sam", owner_attr=invitation("sam", "team-b"))
     bed.secret("sam", "the team's password", "team-b")
     spec = {"username": "sam", "email": "sam@by-hand.example", "passwordSecretRef": {"name": "sam"}}
     metadata = {"name": "sam", "namespace": "team-b"}

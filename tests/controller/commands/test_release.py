@@ -10,6 +10,7 @@ from controller.api import INSTANCE_LABEL, LLDAP_GROUP, LLDAP_USER, UNTOUCHED
 from controller.api.names import OWNER_ATTRIBUTE
 from controller.commands.cluster import connections
 from controller.commands.table import PROGRAM
+from controller.configuration.values import Adoption
 from informers import RestClient, StatusError
 from sandbox.apiserver.transport import InProcessTransport
 from sandbox.lldap.faults import on, refuse
@@ -312,6 +313,7 @@ def test_release_withdraws_unused_adoption_invitations_only_in_selected_scope(
 
 
 def test_restarted_operator_adopts_released_user_again(bed, release):
+    bed.configure(adoption=Adoption.IF_UNPRIVILEGED)
     release(marks=True)
     bed.start()
     bed.run(30)
@@ -354,7 +356,7 @@ def test_release_with_moved_flag_releases_only_objects_relabelled_to_another_ins
 
 def test_conflict_message_advises_release_when_former_instance_still_owns_account(moved, release):
     release(*MOVED)
-    moved.start(settings={"instance": "other"})
+    moved.start(settings={"instance": "other", "adoption": Adoption.IF_UNPRIVILEGED})
     moved.run(15)
     assert moved.ready("LldapUser", "alice") == ("False", "Conflict")
     message = moved.message("LldapUser", "alice")

@@ -14,7 +14,7 @@ import pytest
 from informers import RestClient
 from sandbox.apiserver.transport import InProcessTransport
 from sandbox.lldap import faults
-from tests.support.bed import CALL_SECONDS, SHIPPED, Bed
+from tests.support.bed import CALL_SECONDS, Bed
 from tests.support.clibed import CliBed
 from tests.support.commandline import operator_settings, run_on
 from tests.support.directory import Directory
@@ -31,7 +31,7 @@ class ShippedBed(CliBed):
     """A CliBed with the shipped settings, whose folder has bob and his group `family`."""
 
     def __init__(self):
-        self.bed = Bed(**SHIPPED)
+        self.bed = Bed()
         self.web_ui = Directory(self.bed)
         self.folder = Path("accounts").absolute()
         self.bed.home = "people"

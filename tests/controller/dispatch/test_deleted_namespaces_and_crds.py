@@ -14,6 +14,7 @@ def bed(installed_bed):
 
 
 def test_deleting_namespace_applies_deletion_policy_of_each_object(bed):
+    bed.configure(recycle_bin_seconds=0)
     directory = alice_in_devs(bed)
     bed.user("bob", deletionPolicy="Retain", groups=["devs"])
     bed.until(lambda: directory.members("devs") == {"alice", "bob"})

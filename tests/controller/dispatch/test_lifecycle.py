@@ -3,6 +3,7 @@
 import pytest
 
 from controller.api import DRY_RUN_ANNOTATION, PAUSED_ANNOTATION, UNTOUCHED
+from controller.configuration.values import Adoption
 from sandbox.lldap.exchange import Response
 from sandbox.lldap.faults import answer, on, refuse
 from tests.support.accounts import attributes
@@ -62,6 +63,7 @@ DRY = {DRY_RUN_ANNOTATION: "true"}
 
 
 def test_dry_run_writes_nothing_to_lldap_on_create_adopt_or_delete(bed, directory):
+    bed.configure(adoption=Adoption.IF_UNPRIVILEGED)
     directory.make_user("bob")
     before = directory.dump()
     bed.clear_logs()

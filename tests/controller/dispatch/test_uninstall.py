@@ -201,11 +201,11 @@ def test_operator_reads_crd_and_own_namespace_right_before_deleting_account(bed)
         return forward(call)
 
     bed.delete("LldapUser", "bob")
-    bed.settle()
+    bed.settle_deletions()
     bed.api_transport.before = api
     bed.lldap.hooks.append(lldap)
     bed.delete("LldapUser", "carol")
-    bed.settle()
+    bed.settle_deletions()
     assert order[-3:] == [
         "lldapusers.lldap-operator.lukidoescode.com",
         "lldap-system",

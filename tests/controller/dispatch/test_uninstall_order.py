@@ -18,7 +18,7 @@ from controller.watching.queues import PRIORITY_DUE
 from informers.transport import RawResponse
 from tests.support.bed import definitions
 from tests.support.commandline import run_on
-from tests.support.directory import Directory
+from tests.support.directory import Directory, invitation
 from tests.support.kubectl import MERGE
 from tests.support.setups import DEFAULTS, ONE_ADMIN, bed_for, with_both_setups
 
@@ -37,7 +37,7 @@ ORDERS = int(os.environ.get("UNINSTALL_ORDERS", "2"))
 def with_every_source(bed):
     """Apply objects that use each source of membership, and return all groups' members."""
     directory = Directory(bed)
-    directory.make_user("adopted")
+    directory.make_user("adopted", owner_attr=invitation("adopted", bed.home))
     directory.make_user("unmanaged")
     bed.settle()
     built_in = {"spec": {"allowedNamespaces": [bed.home, "team-b"], "exactMembers": True}}

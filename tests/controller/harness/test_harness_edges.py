@@ -31,7 +31,7 @@ def test_user_with_long_name_and_unusual_annotations_is_reconciled_and_deleted(b
     obj = bed.get("LldapUser", name)
     assert obj["metadata"]["annotations"] == odd_key
     bed.delete("LldapUser", name)
-    bed.settle()
+    bed.settle_deletions()
     assert not directory.has_user("alice")
     assert not bed.exists("LldapUser", name)
 

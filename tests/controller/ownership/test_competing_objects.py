@@ -3,6 +3,7 @@
 import pytest
 
 from controller.api import DRY_RUN_ANNOTATION, INSTANCE_LABEL, RECONCILE_AT_ANNOTATION
+from controller.configuration.values import Adoption
 from tests.support.directory import Directory
 
 
@@ -67,6 +68,7 @@ def test_older_user_in_dry_run_does_not_block_newer_user_with_same_username(bed)
 
 
 def test_owner_in_dry_run_keeps_account_after_owner_attribute_is_removed(bed):
+    bed.configure(adoption=Adoption.IF_UNPRIVILEGED)
     bed.user("eva", "team-a")
     bed.settle()
     dry = {DRY_RUN_ANNOTATION: "true"}

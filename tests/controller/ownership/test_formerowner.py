@@ -49,6 +49,7 @@ def test_reapplied_objects_reclaim_retained_account_and_group_unchanged(adoption
 
 
 def test_retained_group_with_members_is_not_adopted_from_another_namespace(bed):
+    bed.configure(adoption=Adoption.IF_UNPRIVILEGED)
     apply_both(bed, deletionPolicy="Retain")
     delete_both(bed)
     bed.group("staff", "team-b")
@@ -58,6 +59,7 @@ def test_retained_group_with_members_is_not_adopted_from_another_namespace(bed):
 
 @pytest.mark.parametrize("how", ["retained", "finalizer removed"])
 def test_status_taken_from_names_former_namespace_of_adopted_account(bed, directory, how):
+    bed.configure(adoption=Adoption.IF_UNPRIVILEGED)
     bed.user("dana", deletionPolicy="Retain")
     bed.settle()
     if how == "finalizer removed":
@@ -120,7 +122,7 @@ def take_account(bed, namespace, cluster):
 def test_status_taken_from_survives_backup_with_former_owner_in_own_namespace(
     source, backup_cluster, is_retained
 ):
-    bed = Bed(dead_clusters=frozenset({"dead"}))
+    bed = Bed(dead_clusters=frozenset({"dead"}), adoption=Adoption.IF_UNPRIVILEGED)
     take_account(bed, *source)
     directory = Directory(bed)
     current = directory.owner_attr("dana")
@@ -138,6 +140,7 @@ def test_status_taken_from_survives_backup_with_former_owner_in_own_namespace(
 
 
 def test_status_taken_from_is_cleared_once_former_cluster_is_listed_as_dead(bed):
+    bed.configure(adoption=Adoption.IF_UNPRIVILEGED)
     take_account(bed, "team-b", "other")
     bed.start(settings={"dead_clusters": frozenset({"other"})})
     bed.settle()
@@ -175,7 +178,7 @@ def test_outdated_owner_attribute_is_overwritten_by_current_owner():
 
 @pytest.mark.parametrize("unmarked", [False, True])
 def test_conflict_loses_stalled_condition_once_owner_is_being_deleted(unmarked):
-    bed = Bed()
+    bed = Bed(adoption=Adoption.IF_UNPRIVILEGED)
     bed.user("dana")
     bed.settle()
     bed.annotate("LldapUser", "dana", "paused")

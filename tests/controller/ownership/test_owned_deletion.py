@@ -6,7 +6,7 @@ from controller.api import LLDAP_USER, PAUSED_ANNOTATION
 from controller.configuration.values import Adoption
 from sandbox.lldap.faults import lose_answer, lose_request, on, refuse
 from tests.support.bed import Bed
-from tests.support.directory import Directory, owner_attr
+from tests.support.directory import Directory, invitation, owner_attr
 
 
 def left(bed, kind, reason):
@@ -32,6 +32,7 @@ def left(bed, kind, reason):
 def test_created_entry_is_deleted_and_adopted_entry_retained_unless_policy_overrides(
     bed, directory, by_hand, policy, gone
 ):
+    bed.configure(adoption=Adoption.IF_UNPRIVILEGED)
     if by_hand:
         directory.make_user("alice")
         directory.make_group("devs")
@@ -41,7 +42,7 @@ def test_created_entry_is_deleted_and_adopted_entry_retained_unless_policy_overr
     bed.settle()
     bed.delete("LldapUser", "alice")
     bed.delete("LldapGroup", "devs")
-    bed.settle()
+    bed.settle_deletions()
     assert directory.has_user("alice") is not gone
     assert directory.has_group("devs") is not gone
     assert directory.owner_attr("alice") is None
@@ -53,14 +54,14 @@ def test_created_entry_is_deleted_and_adopted_entry_retained_unless_policy_overr
 
 @pytest.mark.parametrize("origin", ["Created", "Adopted"])
 def test_default_deletion_policy_follows_owner_attribute_not_forged_status(bed, directory, origin):
-    directory.make_user("alice")
+    directory.make_user("alice", owner_attr=invitation("alice"))
     bed.user("alice")
     bed.user("bob")
     bed.settle()
     for name in ("alice", "bob"):
         bed.forge("LldapUser", name, {"origin": origin})
         bed.delete("LldapUser", name)
-    bed.settle()
+    bed.settle_deletions()
     assert directory.has_user("alice")
     assert not directory.has_user("bob")
 
@@ -70,6 +71,7 @@ def test_forged_origin_does_not_delete_adopted_account_without_owner_attribute(
     bed, directory, origin
 ):
     """The owner attribute is removed, and status.origin is forged before the deletion."""
+    bed.configure(adoption=Adoption.IF_UNPRIVILEGED)
     directory.make_user("alice")
     bed.user("alice")
     bed.settle()
@@ -92,7 +94,7 @@ def test_deleting_user_keeps_account_that_was_recreated_by_hand(bed, directory):
     directory.make_user("alice")
     before = directory.dump()
     bed.delete("LldapUser", "alice")
-    bed.settle()
+    bed.settle_deletions()
     assert not bed.exists("LldapUser", "alice")
     assert directory.dump() == before
     assert left(bed, "LldapUser", "NotAdopted") == 1
@@ -130,7 +132,7 @@ def test_deleting_user_leaves_admin_account_and_its_owner_attribute_unchanged(be
     before = directory.dump()
     for name in ("alice", "bob"):
         bed.delete("LldapUser", name)
-    bed.settle()
+    bed.settle_deletions()
     assert not bed.exists("LldapUser", "alice")
     assert bed.ready("LldapUser", "bob") == ("False", "ProtectedAccount")
     assert directory.dump() == before
@@ -166,7 +168,7 @@ def test_deletion_with_retain_policy_completes_while_lldap_is_down(bed, director
     bed.clear_logs()
     for name in names:
         bed.delete("LldapUser", name)
-    bed.settle()
+    bed.settle_deletions()
     assert not any(bed.exists("LldapUser", name) for name in names)
     asked = [entry for entry in bed.lldap.log if b'"userId":"user' in entry.call.data]
     # After the first failed call, the circuit breaker for lldap blocks the remaining calls.
@@ -176,14 +178,14 @@ def test_deletion_with_retain_policy_completes_while_lldap_is_down(bed, director
 
 def test_deletion_with_retain_policy_completes_when_lldap_is_down_since_startup(bed, directory):
     bed.user("alice", deletionPolicy="Retain")
-    directory.make_user("bob")
+    directory.make_user("bob", owner_attr=invitation("bob"))
     bed.user("bob")
     bed.settle()
     down(bed)
     bed.start()
     for name in ("alice", "bob"):
         bed.delete("LldapUser", name)
-    bed.settle()
+    bed.settle_deletions()
     assert not bed.exists("LldapUser", "alice")
     assert not bed.exists("LldapUser", "bob")
     assert directory.has_user("alice")

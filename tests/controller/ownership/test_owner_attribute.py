@@ -24,7 +24,7 @@ def test_owner_attribute_overrides_forged_origin_and_uuid_in_status(bed, directo
     assert bed.get("LldapUser", "alice")["status"]["origin"] == "Created"
     assert bed.get("LldapUser", "alice")["status"]["uuid"] == uuid
     bed.delete("LldapUser", "alice")
-    bed.settle()
+    bed.settle_deletions()
     assert not directory.has_user("alice")
 
 
@@ -33,6 +33,7 @@ def test_owner_attribute_overrides_forged_origin_and_uuid_in_status(bed, directo
 
 @pytest.mark.parametrize("origin", ["created", "adopted"])
 def test_removed_owner_attribute_is_restored_with_an_event(bed, directory, origin):
+    bed.configure(adoption=Adoption.IF_UNPRIVILEGED)
     if origin == "adopted":
         directory.make_user("alice")
     bed.user("alice")
@@ -63,6 +64,7 @@ def test_removed_owner_attribute_is_not_restored_without_signing_key():
 
 
 def test_removing_owner_attribute_does_not_let_another_namespace_take_account(bed, directory):
+    bed.configure(adoption=Adoption.IF_UNPRIVILEGED)
     bed.user("alice", displayName="Alice")
     bed.group("devs")
     bed.membership("alice", "devs")
@@ -77,7 +79,7 @@ def test_removing_owner_attribute_does_not_let_another_namespace_take_account(be
     assert bed.ready("LldapMembership", "alice-devs") == ("True", "Verified")
     directory.set_owner_attr("alice", None)
     bed.delete("LldapUser", "alice")
-    bed.settle()
+    bed.settle_deletions()
     assert directory.user("alice") != alice
 
 
@@ -108,6 +110,7 @@ def test_invitation_for_another_instance_causes_conflict(bed, directory):
 
 
 def test_group_with_members_is_adopted_after_invitation(bed, directory):
+    bed.configure(adoption=Adoption.IF_UNPRIVILEGED)
     directory.make_user("root", "lldap_admin")
     directory.make_group("treasure", "root")
     bed.group("treasure")

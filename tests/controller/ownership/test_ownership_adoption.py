@@ -202,7 +202,7 @@ def test_group_named_like_built_in_group_conflicts_and_changes_nothing(name, nam
 @pytest.mark.parametrize(("kind", "entry"), [("LldapUser", "user"), ("LldapGroup", "group")])
 @pytest.mark.parametrize("was_adopted", [True, False])
 def test_dry_run_of_restored_object_predicts_whether_deletion_keeps_entry(kind, entry, was_adopted):
-    bed = Bed()
+    bed = Bed(adoption=Adoption.IF_UNPRIVILEGED)
     directory = Directory(bed)
     if was_adopted:
         getattr(directory, f"make_{entry}")("ops")
@@ -212,7 +212,7 @@ def test_dry_run_of_restored_object_predicts_whether_deletion_keeps_entry(kind, 
     bed.annotate(kind, "ops", "dry-run", namespace=VIRTUAL)
     bed.delete(kind, "ops", VIRTUAL)
     bed.start()
-    bed.settle()
+    bed.settle_deletions()
     verb = "leave" if was_adopted else "delete"
     assert f"would do: {verb} {entry} ops" in bed.message(kind, "ops", VIRTUAL)
     bed.annotate(kind, "ops", "dry-run", None, namespace=VIRTUAL)

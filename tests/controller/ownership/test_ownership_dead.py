@@ -103,6 +103,7 @@ def test_account_with_owner_in_unwatched_namespace_is_not_adopted():
 
 
 def test_account_is_adoptable_after_owner_moved_to_another_instance_during_outage(bed, directory):
+    bed.configure(adoption=Adoption.IF_UNPRIVILEGED)
     bed.user("alice", "team-a")
     bed.settle()
     bed.lldap.hooks[:] = [refuse]

@@ -132,6 +132,7 @@ def test_forged_status_managed_cannot_clear_built_in_fields_or_owner_attribute(b
 
 
 def test_forged_status_managed_clears_nothing_when_account_is_adopted(bed, directory):
+    bed.configure(adoption=Adoption.IF_UNPRIVILEGED)
     directory.make_user("alice")
     directory.set_attribute("alice", "first_name", "By hand")
     bed.user("alice", annotations={PAUSED_ANNOTATION: "true"})

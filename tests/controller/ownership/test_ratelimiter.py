@@ -65,7 +65,7 @@ NAMES = [f"user{number:02}" for number in range(12)]
 
 @pytest.fixture
 def bed():
-    bed = Bed()
+    bed = Bed(recycle_bin_seconds=0)
     bed.start(max_deletions_per_minute=5)
     for name in NAMES:
         bed.user(name)

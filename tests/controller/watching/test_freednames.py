@@ -361,7 +361,7 @@ def test_object_goes_on_when_holder_is_created_and_deleted_between_two_polls(cas
 
 
 def test_corrected_username_logs_in_without_conflict_when_old_account_goes_after_refusal():
-    bed = Bed()
+    bed = Bed(recycle_bin_seconds=0)
     bed.group("support")
     old_user(bed)
     bed.settle()
@@ -398,7 +398,7 @@ def test_group_goes_on_when_name_that_only_mariadb_treats_as_equal_becomes_free(
     assert bed.ready(GROUP, "cafe") == ("False", "Conflict")
     bed.lldap.hooks.clear()
     bed.delete(GROUP, "old")
-    bed.settle()
+    bed.settle_deletions()
     assert bed.ready(GROUP, "cafe") == VERIFIED
 
 

@@ -18,9 +18,9 @@ def with_other_spelling(call, forward):
 DATABASES = pytest.mark.parametrize("hooks", [[], [without_date_filter], [with_other_spelling]])
 
 
-def polling_bed(photo_bytes=480_000, hooks=()):
+def polling_bed(photo_bytes=480_000, hooks=(), **settings):
     """Return a bed in which six accounts have a photo, including the operator's own account."""
-    bed = PollingBed()
+    bed = PollingBed(**settings)
     bed.lldap.hooks.extend(hooks)
     for name in ("carol", "dave", "erin"):
         bed.directory.make_user(name)
@@ -59,7 +59,7 @@ def test_idle_polling_with_photos_transfers_less_than_a_gigabyte_per_day(
 
 
 def test_next_poll_detects_member_email_and_account_changes_despite_large_photos():
-    bed = polling_bed()
+    bed = polling_bed(recreate_deleted_accounts=True)
     # Listing takes time, because lldap loads the photos even if the query does not request them.
     bed.list_seconds, declared = 0.15, bed.email("bob")
     bed.rest()

@@ -85,7 +85,8 @@ def test_poll_adopts_account_after_invitation_is_set_in_lldap(bed):
 
 
 @pytest.mark.parametrize("change", ["delete_user alice", "delete_group staff", "remove alice wiki"])
-def test_poll_restores_account_group_or_membership_deleted_in_lldap(bed, change):
+def test_poll_restores_account_group_or_membership_deleted_in_lldap(change):
+    bed = PollingBed(recreate_deleted_accounts=True)
     verb, *names = change.split()
     getattr(bed.directory, verb)(*names)
     bed.run(POLL + 1)

@@ -13,7 +13,6 @@ from tests.e2e.reallldap.bed import LldapAdmin
 from tests.e2e.reallldap.people import GROUP, OWN, USER
 from tests.e2e.reallldap.recyclebin import recycled_names
 from tests.e2e.reallldap.servers import VERSIONS, needs_servers, running_lldap
-from tests.support.bed import SHIPPED
 from tests.support.docshell import Shell
 from tests.support.envtest import wait_until
 from tests.support.helm import HELM, NO_HELM
@@ -46,7 +45,6 @@ def url():
 @pytest.fixture
 def bed(url, crds):
     with real_bed(url, crds) as bed:
-        bed.start(settings=SHIPPED)
         yield bed
 
 
@@ -160,7 +158,7 @@ def test_undone_mass_deletion_leaves_no_deletion_of_an_admin_waiting(bed):
 
     for name in users:
         bed.user(name)
-    bed.start(settings=SHIPPED)
+    bed.start()
     bed.merge(
         GROUP, "default--lldap-admin", {"spec": {"allowedNamespaces": [bed.home]}}, "lldap-system"
     )

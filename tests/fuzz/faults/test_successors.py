@@ -13,9 +13,9 @@ LAG = 400.0
 SPEC = {"username": "alice", "email": "alice@example.com", "passwordPolicy": "Ignore"}
 
 
-def _pruned_then_applied(namespace="team-a", successor="", **metadata):
+def _pruned_then_applied(namespace="team-a", successor="", bin_seconds=None, **metadata):
     """Delete the LldapUser alice, then apply a second LldapUser whose watch event is delayed."""
-    bed = FaultBed(deletion_delay_seconds=DELAY)
+    bed = FaultBed(deletion_delay_seconds=DELAY, recycle_bin_seconds=bin_seconds)
     bed.apply(USER, "alice", SPEC)
     if successor:
         bed.annotate(USER, "alice", "successor", successor)
@@ -51,7 +51,7 @@ def test_account_is_handed_over_when_successor_watch_event_is_late(namespace, su
     ],
 )
 def test_account_is_deleted_after_delay_when_new_user_is_not_eligible_successor(other):
-    bed = _pruned_then_applied(**other)
+    bed = _pruned_then_applied(bin_seconds=0, **other)
     bed.work(DELAY)
     assert not bed.directory.has_user("alice")
 
@@ -105,7 +105,7 @@ def test_account_is_kept_when_named_successor_is_paused_or_in_dry_run(annotation
 
 
 def test_user_deletions_due_at_same_time_share_single_list_request():
-    bed = FaultBed(deletion_delay_seconds=DELAY)
+    bed = FaultBed(deletion_delay_seconds=DELAY, recycle_bin_seconds=0)
     names = [f"user{number}" for number in range(10)]
     for name in names:
         bed.user(name)

@@ -9,7 +9,7 @@ does not wait for an unresponsive lldap.
 import re
 
 from tests.fuzz.faults.endstate import differences
-from tests.fuzz.faults.workload import SHIPPED_SUFFIX
+from tests.fuzz.faults.workload import UNGUARDED_SUFFIX
 
 _STALE_MARK = (
     r"lldap (user|group) .*: attributes: kubernetes-owner: .* instead of None",
@@ -90,7 +90,7 @@ def not_tolerated(plan, expected, found, group_names):
 
     `group_names` maps the ids of lldap's groups to their names.
     """
-    workload = plan.workload.removesuffix(SHIPPED_SUFFIX)
+    workload = plan.workload.removesuffix(UNGUARDED_SUFFIX)
     excuses = [*_UNSEEN.get(workload, ()), *(e for f in plan.faults for e in _excused(f))]
     for fault in (each for each in plan.faults if each.do in LATE):
         excuses += _REVOKED_LATE.get((workload, fault.at), ())

@@ -4,8 +4,8 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from typing import Any
 
+from controller.configuration.values import Adoption
 from tests.fuzz.faults.bed import FaultBed
-from tests.support.bed import SHIPPED
 
 Play = Callable[[FaultBed], Iterator[None]]
 
@@ -29,19 +29,25 @@ class Workload:
 
 
 REGISTRY = {}
-SHIPPED_SUFFIX = "-with-defaults"
+UNGUARDED_SUFFIX = "-unguarded"
+# With these settings, an object adopts without an invitation, creates a deleted account again, and
+# deletes without a wait.
+_UNGUARDED = {
+    "adoption": Adoption.IF_UNPRIVILEGED,
+    "recreate_deleted_accounts": True,
+    "recycle_bin_seconds": 0.0,
+}
 
 
-def workload(*, each=(), rests=True, **options):
+def workload(*, each=(), rests=True, defaults_only=False, **options):
     """Return a decorator that registers a generator function as a workload.
 
     The workload is named after the function, with hyphens for underscores. With `each`, one
     workload is registered for each value, which is passed as the second argument and appended to
     the name. `options` are passed to FaultBed.
 
-    Each workload is registered a second time, with SHIPPED_SUFFIX. That copy has the shipped
-    defaults instead of the bed's, except where `options` name a value. There is no copy if
-    `options` already name all those settings.
+    Unless `defaults_only` is set, each workload is registered a second time, with UNGUARDED_SUFFIX.
+    That copy has the settings in `_UNGUARDED`, except where `options` name a value.
     """
 
     def register(play):
@@ -50,9 +56,9 @@ def workload(*, each=(), rests=True, **options):
         for name, one in (plays or {stem: play}).items():
             assert name not in REGISTRY, name
             REGISTRY[name] = Workload(name, one, options, rests)
-            if not SHIPPED.keys() <= options.keys():
-                copy = name + SHIPPED_SUFFIX
-                REGISTRY[copy] = Workload(copy, one, SHIPPED | options, rests)
+            if not defaults_only:
+                copy = name + UNGUARDED_SUFFIX
+                REGISTRY[copy] = Workload(copy, one, _UNGUARDED | options, rests)
         return play
 
     return register

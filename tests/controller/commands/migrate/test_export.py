@@ -109,7 +109,7 @@ def without_marks(dump):
 
 
 def test_export_with_secrets_writes_empty_secrets_and_reapplying_keeps_filled_in_data():
-    bed = Bed()
+    bed = Bed(adoption=Adoption.IF_UNPRIVILEGED)
     small(bed)
     run = exported(bed, secrets=True)
     secret = run.of("Secret")["alice-password"]

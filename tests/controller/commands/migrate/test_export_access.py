@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 import yaml
 
+from controller.configuration.values import Adoption
 from tests.e2e.reallldap.__main__ import real_bed
 from tests.e2e.reallldap.servers import VERSIONS, needs_servers, running_lldap
 from tests.support.bed import Bed
@@ -32,7 +33,7 @@ def started(bed):
 
 @pytest.fixture
 def bed():
-    return started(Bed())
+    return started(Bed(adoption=Adoption.IF_UNPRIVILEGED))
 
 
 def run(bed, *flags):

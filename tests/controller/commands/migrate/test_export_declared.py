@@ -171,7 +171,7 @@ def test_export_undeclared_includes_account_whose_object_was_force_deleted():
 
 @pytest.mark.parametrize(("flags", "stays"), [((), True), (("--deletion-policy=Delete",), False)])
 def test_deleting_exported_objects_keeps_lldap_entries_unless_policy_is_delete(flags, stays):
-    bed, directory = connected()
+    bed, directory = connected(recycle_bin_seconds=0)
     bed.user("carol", deletionPolicy="Retain")
     bed.group("club", deletionPolicy="Retain")
     bed.run(3)

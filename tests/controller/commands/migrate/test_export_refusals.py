@@ -8,6 +8,7 @@ import pytest
 from controller.api.names import OWNER_ATTRIBUTE
 from controller.commands.exporting import export
 from controller.commands.writing.manifest import LARGEST_OBJECT
+from controller.configuration.values import Adoption
 from lldap import AttributeSchema, AttributeType, NotAdmin, Target
 from lldap.models import LARGE_VALUE
 from tests.support.bed import Bed
@@ -74,7 +75,7 @@ def test_export_writes_default_admin_with_empty_email_when_logged_in_as_other_ac
 
 
 def test_export_omits_invalid_attribute_value_and_applying_leaves_it_in_lldap():
-    bed = Bed()
+    bed = Bed(adoption=Adoption.IF_UNPRIVILEGED)
     client = client_of(bed)
     declare(client)
     client.create_user("alice", "a@example.org", attributes={"size": ["2"]})
@@ -92,7 +93,7 @@ def test_export_omits_invalid_attribute_value_and_applying_leaves_it_in_lldap():
 
 def test_export_omits_empty_attribute_values_and_applying_leaves_them_in_lldap():
     """lldap's bootstrap.sh stores an empty string for each name or avatar that a user lacks."""
-    bed = Bed()
+    bed = Bed(adoption=Adoption.IF_UNPRIVILEGED)
     client = client_of(bed)
     declare(client)
     empty = {"avatar": [""], "first_name": [""], "last_name": [""], "phone": [""]}

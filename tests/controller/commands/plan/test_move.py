@@ -66,7 +66,7 @@ def test_competing_objects_both_suggest_successor_annotation_with_default_adopti
     assert " unowned. Only if you plan a move" in bed.message(kind, KINDS[kind])
     prune(bed)
     assert (directory.uuid("nora"), directory.group_uuid("devs")) == uuids
-    assert bed.ready("LldapUser", "nora", "team-b") == ("True", "Verified")
+    assert bed.ready("LldapUser", "nora", "team-b") == ("False", "NotAdopted")
 
 
 def test_conflict_warning_disappears_when_competing_object_is_deleted():
@@ -82,7 +82,7 @@ def on_the_payroll():
 
     team-b/alice asks for the same username, and is older than any successor that a test creates.
     """
-    bed = Bed()
+    bed = Bed(adoption=Adoption.IF_UNPRIVILEGED)
     bed.group("payroll")
     bed.user("alice", groups=["payroll"], deletionPolicy="Retain")
     bed.run(2)
@@ -123,7 +123,7 @@ def test_successor_gets_account_and_keeps_only_groups_that_allow_its_namespace(
 
 @pytest.mark.parametrize("kind", KINDS)
 def test_object_not_allowed_to_adopt_does_not_block_object_that_is_allowed(kind):
-    bed = Bed()
+    bed = Bed(adoption=Adoption.IF_UNPRIVILEGED)
     Directory(bed).make_user("boss", "lldap_admin")
     Directory(bed).make_group("boss", "boss")
     for namespace in ("team-b", "lldap-system"):

@@ -7,6 +7,7 @@ import pytest
 
 from controller.api import DRY_RUN_ANNOTATION, INSTANCE_LABEL, PAUSED_ANNOTATION
 from controller.api.names import RESET_PASSWORD_ANNOTATION
+from controller.configuration.values import Adoption
 from sandbox.lldap.faults import ConnectionLostError
 from tests.support.bed import Bed
 from tests.support.commandline import settings_of
@@ -55,6 +56,7 @@ def test_plan_lists_changes_per_user_and_is_empty_after_apply(bed):
 
 
 def test_plan_predicts_adoptions_conflicts_and_exact_members_removals(bed, directory):
+    bed.configure(adoption=Adoption.IF_UNPRIVILEGED)
     apply(bed, [group("crew"), user("taken", "team-b")])
     for name in ("old", "stranger"):
         directory.make_user(name)

@@ -8,6 +8,7 @@ from hypothesis import strategies as st
 from controller.api import API_VERSION
 from controller.commands.reading.documents import read_documents
 from controller.commands.writing.editing import edit_document
+from controller.configuration.values import Adoption
 from sandbox.lldap.http import LldapServer
 from tests.controller.commands.migrate.served import exported
 from tests.support.bed import Bed
@@ -106,6 +107,7 @@ def test_export_rewrites_only_changed_values_in_existing_file(bed, export, ida, 
 def test_export_of_disabled_account_keeps_existing_file_or_writes_disabled_true(
     bed, export, ida, tmp_path
 ):
+    bed.configure(adoption=Adoption.IF_UNPRIVILEGED)
     bed.user("ida", disabled=True)
     bed.user("max", disabled=True)
     bed.start()

@@ -28,10 +28,10 @@ def test_dry_run_of_user_deletion_predicts_the_real_outcome(heir, group, words, 
         bed.user("alice", object="alice2", **heir)
     bed.annotate("LldapUser", "alice", "dry-run")
     bed.delete("LldapUser", "alice")
-    bed.run(2)
+    bed.settle_deletions()
     assert f"would do: {words};" in bed.message("LldapUser", "alice")
     bed.annotate("LldapUser", "alice", "dry-run", None)
-    bed.run(2)
+    bed.settle_deletions()
     assert {"HandedOver", "LeftAlone", "Deleted"} & set(bed.events.reasons()) == events
 
 

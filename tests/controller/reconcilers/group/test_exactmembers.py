@@ -3,6 +3,7 @@
 import pytest
 
 from controller.api import INSTANCE_LABEL
+from controller.configuration.values import Adoption
 from informers.transport import RawResponse
 from tests.support.bed import Bed
 from tests.support.beds import SecondOperatorBed, run, settle
@@ -81,6 +82,7 @@ def test_exact_members_on_lldap_admin_keeps_only_operator_and_declared_admins(be
 
 
 def test_exact_members_keeps_members_declared_later_or_under_former_group_name(bed):
+    bed.configure(adoption=Adoption.IF_UNPRIVILEGED)
     bed.group("devs", exactMembers=True)
     becomes(bed, "LldapGroup", "devs")
     directory = strangers(bed, "alice", "bob", "carol")

@@ -1,6 +1,7 @@
 """Tests how groups are created, updated and deleted, including when lldap's responses are lost."""
 
 from controller.api import DRY_RUN_ANNOTATION
+from controller.configuration.values import Adoption
 from sandbox.lldap.faults import answer, lose_answer, on, postpone
 from tests.support.accounts import attributes
 from tests.support.bed import Bed
@@ -96,7 +97,7 @@ def test_deleting_object_also_deletes_group_created_late_under_former_name():
 
 
 def test_group_created_in_lldap_just_before_operators_create_call_is_adopted():
-    bed = Bed()
+    bed = Bed(adoption=Adoption.IF_UNPRIVILEGED)
     bed.settle()
     directory = Directory(bed)
     bed.lldap.hooks.append(before("createGroupWithDetails", lambda: directory.make_group("team")))
@@ -155,7 +156,7 @@ def test_deleting_object_deletes_group_that_was_renamed_in_lldap():
     bed.settle()
     rename_by_hand(bed, "Team", "Somebody")
     bed.delete("LldapGroup", "team")
-    bed.settle()
+    bed.settle_deletions()
     assert group_ids(bed) == {}
 
 

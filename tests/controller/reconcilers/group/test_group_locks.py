@@ -1,5 +1,6 @@
 """Tests that reconcilers check lldap again after waiting for a lock, as it may have changed."""
 
+from controller.configuration.values import Adoption
 from tests.support.bed import Bed
 from tests.support.directory import Directory
 from tests.support.groups import (
@@ -14,7 +15,7 @@ from tests.support.waiting import while_waiting
 
 
 def test_group_created_during_lock_wait_is_adopted_under_its_id_lock(monkeypatch):
-    bed = Bed()
+    bed = Bed(adoption=Adoption.IF_UNPRIVILEGED)
     bed.settle()
     directory = Directory(bed)
     waits = while_waiting(monkeypatch, bed, lambda: directory.make_group("team"))

@@ -4,6 +4,7 @@ import re
 
 import pytest
 
+from controller.configuration.values import Adoption
 from sandbox.lldap.faults import answer, on
 from tests.support.accounts import attributes
 from tests.support.bed import Bed
@@ -33,7 +34,7 @@ def bed_with(*names):
 
 
 def test_existing_group_is_adopted_and_renamed_when_name_differs_only_in_case():
-    bed = Bed()
+    bed = Bed(adoption=Adoption.IF_UNPRIVILEGED)
     Directory(bed).make_group("Engineering")
     number = group_ids(bed)["Engineering"]
     bed.group("engineering")

@@ -2,6 +2,7 @@
 
 import pytest
 
+from controller.configuration.values import Adoption
 from tests.support.bed import Bed
 from tests.support.directory import Directory
 from tests.support.lifecycle import VIRTUAL, becomes, delete, refusal
@@ -159,7 +160,7 @@ def test_user_dry_run_also_names_removal_from_parent_group(media):
 
 
 def test_group_with_lldap_prefix_is_not_adopted_by_tenant_namespace():
-    bed = Bed()
+    bed = Bed(adoption=Adoption.IF_UNPRIVILEGED)
     Directory(bed).make_group("lldap_mfa_disabled")
     bed.group("lldap_mfa_disabled")
     becomes(bed, "LldapGroup", "lldap-mfa-disabled", ("False", "NotAdopted"))

@@ -137,7 +137,7 @@ def test_built_in_annotation_on_ordinary_group_is_ignored():
     assert bed.ready("LldapGroup", "any") == VERIFIED
     assert bed.get("LldapGroup", "any")["metadata"]["finalizers"] == [LLDAP_GROUP.finalizer]
     bed.delete("LldapGroup", "any")
-    bed.settle()
+    bed.settle_deletions()
     assert not Directory(bed).has_group("Team")
 
 

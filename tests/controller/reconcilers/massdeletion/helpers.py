@@ -2,7 +2,7 @@
 
 from controller.ownership.recyclestate import recycle_state
 from tests.controller.reconcilers.recyclebin.helpers import USER
-from tests.support.bed import SHIPPED, Bed
+from tests.support.bed import Bed
 from tests.support.directory import Directory
 
 CHOSEN = "what the person chose"
@@ -11,7 +11,7 @@ RETAIN = {"deletionPolicy": "Retain"}
 
 def firm(count, **settings):
     """Return a bed with the shipped defaults, and the names of its `count` people."""
-    bed = Bed(**SHIPPED | settings)
+    bed = Bed(**settings)
     names = [f"p{number:02}" for number in range(count)]
     for name in names:
         bed.user(name)

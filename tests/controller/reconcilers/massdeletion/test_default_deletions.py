@@ -23,7 +23,7 @@ from tests.controller.reconcilers.massdeletion.helpers import (
 )
 from tests.controller.reconcilers.recyclebin.helpers import GROUP, USER, VERIFIED, is_disabled
 from tests.support import manifestfiles, planning
-from tests.support.bed import SHIPPED, Bed
+from tests.support.bed import Bed
 from tests.support.beds import SecondOperatorBed
 from tests.support.commandline import run_on
 from tests.support.directory import Directory
@@ -111,7 +111,7 @@ def test_objects_that_are_created_and_deleted_within_one_second_do_not_add_up(ot
 
 
 def test_objects_of_built_in_groups_do_not_count():
-    bed = Bed(**SHIPPED)
+    bed = Bed()
     bed.user("ann", "lldap-system")
     bed.run(1)
     bed.delete(GROUP, "", "lldap-system")
@@ -132,7 +132,7 @@ def test_objects_of_other_instances_do_not_count():
 @pytest.mark.parametrize(("seconds", "keeps_password"), [(290, True), (320, False)])
 @pytest.mark.parametrize("cascade", ["background", "foreground", "namespace"])
 def test_mass_deletion_comes_back_when_its_files_are_applied(cascade, seconds, keeps_password):
-    bed = Bed(**SHIPPED)
+    bed = Bed()
     directory = Directory(bed)
     names = ["ann", "bob"]
 
@@ -235,7 +235,7 @@ def test_wait_ignores_a_step_of_the_wall_clock(step, monkeypatch):
 
 @pytest.mark.parametrize("last_spec", [{"groups": ["staff"], "disabled": True}, {"groups": []}])
 def test_access_that_the_last_spec_takes_away_does_not_wait(last_spec):
-    bed = Bed(**SHIPPED)
+    bed = Bed()
     bed.group("staff")
     bed.user("ann", groups=["staff"])
     bed.run(1)
@@ -248,7 +248,7 @@ def test_access_that_the_last_spec_takes_away_does_not_wait(last_spec):
 
 
 def test_schema_that_is_deleted_with_its_holder_waits_without_a_warning():
-    bed = Bed(**SHIPPED)
+    bed = Bed()
     bed.schema("room", deletionPolicy="Delete")
     bed.user("ann", attributes=[{"name": "room", "value": ["1"]}])
     bed.run(1)
@@ -543,7 +543,7 @@ def test_loop_of_deletions_stays_a_mass_deletion_after_a_restart():
 
 def test_new_leader_counts_the_deletions_that_the_former_leader_made_final():
     bed, names = firm(6)
-    standby = SecondOperatorBed(bed, "standby", **SHIPPED)
+    standby = SecondOperatorBed(bed, "standby")
     standby.has_looked = lambda: False
     for name in names[:2]:
         standby.settle()

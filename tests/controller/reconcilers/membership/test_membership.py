@@ -82,7 +82,7 @@ def test_membership_waits_when_user_object_is_in_conflict_for_account():
 
 
 def test_user_deleted_in_lldap_is_recreated_with_group_memberships():
-    bed = alice_in_team()
+    bed = alice_in_team(recreate_deleted_accounts=True)
     before = bed.get("LldapMembership", "alice-team")["status"]["userUuid"]
     Directory(bed).delete_user("alice")
     bed.run(700)
@@ -199,9 +199,9 @@ def test_deleting_dry_run_membership_waits_while_user_is_still_in_group():
 # --- failures of addUserToGroup --------------------------------------------------------------
 
 
-def bed_with_ends():
+def bed_with_ends(**settings):
     """Return a test bed and its directory, with alice and Team but no LldapMembership yet."""
-    bed = Bed()
+    bed = Bed(**settings)
     bed.user("alice")
     bed.group("Team")
     bed.settle()
@@ -215,7 +215,7 @@ def bed_with_ends():
 )
 def test_membership_names_user_or_group_deleted_just_before_add_call(kind, name, words):
     """lldap's error does not say whether the user or the group is missing."""
-    bed, directory = bed_with_ends()
+    bed, directory = bed_with_ends(recreate_deleted_accounts=True)
     bed.annotate(kind, name, "paused", "true")
     bed.settle()
     gone = directory.delete_user if kind == "LldapUser" else directory.delete_group
@@ -266,7 +266,7 @@ def test_membership_is_ready_when_user_was_added_in_lldap_just_before_add_call()
 
 
 def test_membership_writes_nothing_when_account_was_replaced_in_lldap():
-    bed, directory = bed_with_ends()
+    bed, directory = bed_with_ends(recreate_deleted_accounts=True)
     directory.delete_user("alice")
     directory.make_user("alice", owner_attr=owner_attr("u", "alice", cluster="other"))
     bed.membership("alice", "Team")

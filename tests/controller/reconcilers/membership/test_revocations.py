@@ -3,6 +3,7 @@
 import pytest
 
 from controller.api import DRY_RUN_ANNOTATION
+from controller.configuration.values import Adoption
 from sandbox.lldap.faults import refuse
 from tests.support.access import delete_unseen, groups_of, joins, make_groups, wait_out
 from tests.support.backups import restore
@@ -23,6 +24,7 @@ def two_ways_into_wifi(bed, **spec):
 
 
 def test_adopted_users_leave_their_groups_when_their_objects_are_deleted(bed):
+    bed.configure(adoption=Adoption.IF_UNPRIVILEGED)
     directory = make_groups(bed, "wifi")
     directory.make_user("ada")
     directory.make_user("ben")
@@ -50,6 +52,7 @@ def test_deleting_all_objects_with_retain_policy_keeps_group_members(bed, order)
 
 
 def test_exact_members_removes_account_declared_only_by_dry_run_user(bed):
+    bed.configure(adoption=Adoption.IF_UNPRIVILEGED)
     directory = make_groups(bed, "safe", exactMembers=True)
     bed.user("ada", groups=["safe"], annotations={DRY_RUN_ANNOTATION: "true"})
     becomes(bed, "LldapUser", "ada", ("True", "DryRun"))

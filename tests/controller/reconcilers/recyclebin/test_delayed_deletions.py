@@ -8,7 +8,7 @@ from controller.ownership.recyclestate import format_time, recycle_state
 from sandbox.lldap.faults import lose_answer, on
 from tests.controller.reconcilers.recyclebin.helpers import GROUP, USER
 from tests.support import manifestfiles, planning
-from tests.support.bed import SHIPPED, Bed
+from tests.support.bed import Bed
 from tests.support.commandline import run_on
 
 BIN = {"recycle_bin_seconds": 86_400, "deletion_delay_seconds": 300}
@@ -16,7 +16,7 @@ THREE = ["ann", "bob", "cy"]
 
 
 def firm(names, **settings):
-    bed = Bed(**SHIPPED | settings)
+    bed = Bed(**settings)
     apply(bed, names)
     return bed
 

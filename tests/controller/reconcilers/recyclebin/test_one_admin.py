@@ -2,6 +2,7 @@
 
 import pytest
 
+from controller.configuration.values import Adoption
 from tests.controller.reconcilers.recyclebin.helpers import USER, VERIFIED
 from tests.support import accounts
 from tests.support.access import generate, groups_of, password_in
@@ -43,6 +44,7 @@ def move_in(adopted):
         allow_unmanaged_references=True,
         deletion_delay_seconds=300,
         recycle_bin_seconds=7 * 86_400,
+        adoption=Adoption.IF_UNPRIVILEGED,
     )
     bed.home, directory = "people", Directory(bed)
     directory.make_group("family")

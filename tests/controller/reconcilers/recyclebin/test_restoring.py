@@ -256,7 +256,7 @@ def test_deleted_account_is_restored_only_with_its_old_email_address(bed, how):
         "in lldap's web UI" if "retained" in how else "`kubectl lldap purge --user dana`"
     )
     for email in ("Dana@example.org", NEW):
-        bed.user("dana", email=email)
+        bed.user("dana", email=email, disabled=False)
         bed.run(2)
         assert bed.ready(USER, "dana") == VERIFIED
     assert directory.uuid("dana") == before["user dana"][0]["uuid"]

@@ -17,7 +17,7 @@ from tests.support.access import (
     wait_out,
     warnings,
 )
-from tests.support.directory import Directory
+from tests.support.directory import Directory, invitation
 from tests.support.kubectl import CASCADES
 from tests.support.lifecycle import VIRTUAL, goes
 
@@ -49,7 +49,7 @@ def passwords(bed):
     directory = make_groups(bed, *sorted(ALL))
     for name, (adopted, policy, _) in ROWS.items():
         if adopted:
-            directory.make_user(name, "before")
+            directory.make_user(name, "before", owner_attr=invitation(name))
         spec = generate(name) | ({"deletionPolicy": policy} if policy else {})
         joins(bed, name, ["before", "given", "dropped"], **spec)
         directory.add(name, "by-hand")
@@ -84,6 +84,7 @@ def assert_as_the_table_says(bed, passwords):
 def test_deletion_policy_and_origin_decide_whether_account_secret_and_groups_remain(
     bed, passwords, cascade, down
 ):
+    bed.configure(recycle_bin_seconds=0)
     if down == "lldap":
         bed.lldap.hooks.append(refuse)
     for name in ROWS:
@@ -105,6 +106,7 @@ def test_deletion_policy_and_origin_decide_whether_account_secret_and_groups_rem
 def test_pause_and_dry_run_postpone_user_deletion_without_changing_its_outcome(
     bed, passwords, cascade, annotation
 ):
+    bed.configure(recycle_bin_seconds=0)
     for name in ROWS:
         bed.annotate("LldapUser", name, annotation)
         bed.merge("LldapUser", name, {"spec": {"groups": ["before", "given"]}})

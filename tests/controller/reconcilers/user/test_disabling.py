@@ -5,6 +5,7 @@ import datetime
 
 import pytest
 
+from controller.configuration.values import Adoption
 from sandbox.lldap.faults import ConnectionLostError, refuse
 from tests.support.access import generate, password_in
 from tests.support.bed import Bed
@@ -145,7 +146,7 @@ def test_leaving_lldap_admin_ends_sessions_or_warns_that_sessions_remain(policy,
     assert len(notes(bed, event)) == 1
     assert bed.login("alice", FIRST) == 200
     bed.delete("LldapUser", "alice", "lldap-system")
-    bed.settle()
+    bed.settle_deletions()
     assert sum("logout" in each for each in bed.operations()) == 1
 
 
@@ -187,7 +188,7 @@ def test_user_that_expires_while_lldap_is_down_is_not_ready(restart):
 
 
 def test_lock_out_revokes_password_set_in_same_second_as_account_creation():
-    bed = Bed(whole_seconds=True)
+    bed = Bed(whole_seconds=True, adoption=Adoption.IF_UNPRIVILEGED)
     Directory(bed).make_user("alice")
     bed.secret("login", FIRST)
     spec = {"passwordPolicy": "InitialOnly", "passwordSecretRef": {"name": "login"}}
@@ -213,7 +214,7 @@ def test_adopted_account_joins_no_group_while_old_password_survives_failed_lock_
             raise ConnectionLostError(sent=False)
         return forward(call)
 
-    bed = Bed()
+    bed = Bed(adoption=Adoption.IF_UNPRIVILEGED)
     directory = Directory(bed)
     directory.make_user("alice")
     bed.group("family")

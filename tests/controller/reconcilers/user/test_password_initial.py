@@ -2,6 +2,7 @@
 
 import pytest
 
+from controller.configuration.values import Adoption
 from lldap.opaque import Version
 from sandbox.lldap.faults import on
 from tests.support.accounts import (
@@ -60,6 +61,7 @@ def test_initial_only_keeps_password_that_the_person_changed(bed):
 
 
 def test_initial_only_keeps_password_of_adopted_account(bed):
+    bed.configure(adoption=Adoption.IF_UNPRIVILEGED)
     Directory(bed).make_user("alice")
     bed.secret("pw", FIRST)
     with_password(bed, policy="InitialOnly")

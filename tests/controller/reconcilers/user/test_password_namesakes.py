@@ -3,6 +3,7 @@
 import pytest
 
 from controller.api.names import RESET_PASSWORD_ANNOTATION
+from controller.configuration.values import Adoption
 from tests.support.access import password_in
 from tests.support.accounts import with_password, without_dates
 from tests.support.bed import Bed
@@ -38,7 +39,7 @@ def test_new_account_with_reused_username_does_not_get_the_old_password(deletion
 def test_status_advice_to_use_generate_once_works_when_followed_minutes_later(
     policy, is_adopted, has_dates
 ):
-    bed = Bed()
+    bed = Bed(adoption=Adoption.IF_UNPRIVILEGED)
     bed.lldap.hooks += [] if has_dates else [without_dates]
     if is_adopted:
         Directory(bed).make_user("carol")

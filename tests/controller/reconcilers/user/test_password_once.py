@@ -11,6 +11,7 @@ import re
 import pytest
 
 from controller.api.names import DRY_RUN_ANNOTATION, RESET_PASSWORD_ANNOTATION
+from controller.configuration.values import Adoption
 from tests.support.accounts import (
     FIRST,
     can_log_in,
@@ -108,6 +109,7 @@ def test_deleting_secret_or_password_record_keeps_the_first_password(bed):
 
 
 def test_adopted_account_keeps_its_password_until_a_reset(bed):
+    bed.configure(adoption=Adoption.IF_UNPRIVILEGED)
     Directory(bed).make_user("alice")
     apply(bed, reset="in the manifest from the start")
     assert (registrations(bed), bed.exists("Secret", "pw"), state(bed)) == (0, False, "Unknown")

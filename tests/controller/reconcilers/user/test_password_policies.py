@@ -89,6 +89,7 @@ def test_initial_only_sets_first_password_that_manage_could_not_set(bed):
 
 
 def test_recreated_account_gets_password_after_switch_from_manage_to_initial_only(bed):
+    bed.configure(recreate_deleted_accounts=True)
     settled_user(bed, policy="Manage")
     Directory(bed).delete_user("alice")
     with_password(bed, policy="InitialOnly")

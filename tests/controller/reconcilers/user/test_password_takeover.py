@@ -2,6 +2,7 @@
 
 import pytest
 
+from controller.configuration.values import Adoption
 from tests.support.accounts import FIRST, can_log_in, remove_record, with_password
 from tests.support.directory import Directory
 
@@ -25,7 +26,7 @@ def asked(bed):
         bed.group(name)
     bed.settle()
     Directory(bed).add("alice", "inner")
-    bed.start()
+    bed.configure(adoption=Adoption.IF_UNPRIVILEGED)
     with_password(bed, groups=["named"])
     bed.settle()
     bed.group("outer", includeGroups=["inner"])

@@ -9,6 +9,7 @@ import base64
 import pytest
 
 from controller.api.names import DRY_RUN_ANNOTATION, RESET_PASSWORD_ANNOTATION
+from controller.configuration.values import Adoption
 from tests.support import accounts, backups
 from tests.support.accounts import FIRST, can_log_in, resync, settled_user, status, with_password
 from tests.support.bed import Bed
@@ -86,7 +87,7 @@ def test_change_to_generate_once_keeps_password_of_account_that_was_disabled_bef
     bed.settle()
     bed.lldap.set_password("alice", "chosen before the upgrade")
     upgrade_lldap(bed)
-    accounts.with_password(bed, policy="Manage")
+    accounts.with_password(bed, policy="Manage", disabled=False)
     bed.run(3)
     bed.user("alice", passwordPolicy="GenerateOnce")
     bed.run(3)
@@ -138,7 +139,7 @@ def test_user_waiting_for_secret_during_lldap_upgrade_warns_password_not_set():
 
 @pytest.mark.parametrize("is_adopted", [False, True])
 def test_changed_lldap_key_is_still_reported_after_objects_are_restored(is_adopted):
-    bed = Bed()
+    bed = Bed(adoption=Adoption.IF_UNPRIVILEGED)
     if is_adopted:
         Directory(bed).make_user("alice")
     settled_user(bed, policy="InitialOnly")

@@ -2,6 +2,7 @@
 
 import pytest
 
+from controller.configuration.values import Adoption
 from lldap.opaque import Version
 from sandbox.lldap.exchange import Response
 from tests.support.accounts import (
@@ -38,6 +39,7 @@ def test_password_is_registered_again_only_if_its_opaque_version_differs_from_se
 ):
     """The account already has the Secret's password, registered with OPAQUE version `made_in`."""
     bed = speaking(spoken)
+    bed.configure(adoption=Adoption.IF_UNPRIVILEGED)
     with bed.lldap.database() as store:
         store.create_user("alice", "alice@example.org")
     register_in(bed, made_in, "alice", FIRST)

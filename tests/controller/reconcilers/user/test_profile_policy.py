@@ -7,7 +7,7 @@ from tests.controller.reconcilers.recyclebin.helpers import USER, VERIFIED, bed_
 from tests.support import manifestfiles, planning
 from tests.support.access import warnings
 from tests.support.accounts import attributes, status
-from tests.support.directory import Directory
+from tests.support.directory import Directory, invitation
 
 OWN = {"profilePolicy": "InitialOnly"}
 FULL = {"displayName": "Bob", "attributes": attributes(sshkey=["old"], room=["1"])}
@@ -46,7 +46,7 @@ def test_initial_only_keeps_profile_edits_but_reverts_email_and_read_only_attrib
 
 
 def test_initial_only_leaves_profile_of_adopted_account_unchanged(bed):
-    Directory(bed).make_user("bob")
+    Directory(bed).make_user("bob", owner_attr=invitation("bob"))
     bed.user("bob", **FULL, **OWN)
     bed.run(30, step=10)
     assert values(bed) == ("bob's name", None, "1")

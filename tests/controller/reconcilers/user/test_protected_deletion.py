@@ -4,7 +4,7 @@ import pytest
 
 from controller.reconcilers.common.namespaces import NAMESPACE_CHECK_SECONDS
 from tests.support import manifestfiles, planning
-from tests.support.bed import SHIPPED, Bed
+from tests.support.bed import Bed
 from tests.support.commandline import run_on
 from tests.support.directory import Directory
 from tests.support.kubebed import status_answer
@@ -16,7 +16,7 @@ PROTECTED = ("False", "ProtectedAccount")
 @pytest.fixture
 def bed():
     """Return a bed on which ann is in staff by her spec, and was made an admin in lldap."""
-    bed = Bed(installed=True, **SHIPPED)
+    bed = Bed(installed=True)
     bed.group("staff")
     bed.user("ann", groups=["staff"])
     bed.run(1)

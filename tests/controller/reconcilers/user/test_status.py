@@ -7,7 +7,7 @@ import pytest
 from controller.api import DRY_RUN_ANNOTATION
 from tests.support import accounts
 from tests.support.bed import Bed
-from tests.support.directory import Directory
+from tests.support.directory import Directory, invitation
 
 DRY_RUN = {DRY_RUN_ANNOTATION: "true"}
 
@@ -158,7 +158,7 @@ def test_warnings_about_spec_are_sent_once_after_dry_run_ends(bed, is_paused_in_
 
 
 def test_dry_run_sees_account_created_since_the_last_resync(bed):
-    Directory(bed).make_user("alice")
+    Directory(bed).make_user("alice", owner_attr=invitation("alice"))
     bed.user("alice", annotations=DRY_RUN)
     bed.settle()
     assert "would do: take over user alice" in bed.message("LldapUser", "alice")

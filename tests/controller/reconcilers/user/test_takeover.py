@@ -4,8 +4,9 @@ import re
 
 import pytest
 
+from controller.configuration.values import Adoption
 from tests.support.backups import rebuild_cluster
-from tests.support.directory import Directory
+from tests.support.directory import Directory, invitation
 from tests.support.oneadmin import USER
 from tests.support.setups import bed_for, with_both_setups
 
@@ -21,6 +22,13 @@ def bed(setup):
     Directory(bed).make_user("sam")
     bed.run(2)
     return bed
+
+
+def invite(bed, name, namespace=""):
+    """Invite the object to its account, if the bed's operator adopts nothing otherwise."""
+    if bed.operator.settings.adoption is Adoption.NEVER:
+        Directory(bed).set_owner_attr(name, invitation(name, namespace or bed.home))
+        bed.start()
 
 
 def replaced(bed):
@@ -45,6 +53,7 @@ def replaced(bed):
     ],
 )
 def test_adoption_warns_of_exactly_what_it_has_replaced(bed, spec, password, expected):
+    invite(bed, "sam", "team-b")
     if password:
         bed.secret("sam", password, "team-b")
     bed.user("sam", "team-b", **spec)
@@ -56,6 +65,7 @@ def test_adoption_warns_of_exactly_what_it_has_replaced(bed, spec, password, exp
 
 
 def test_warning_comes_when_a_late_secret_or_a_freed_address_allows_the_replacement(bed):
+    invite(bed, "sam")
     Directory(bed).make_user("tom")
     bed.user("sam", email="tom@by-hand.example", displayName="Sam", **MANAGE)
     assert replaced(bed) == []
@@ -67,6 +77,7 @@ def test_warning_comes_when_a_late_secret_or_a_freed_address_allows_the_replacem
 
 @pytest.mark.parametrize("spec", [MANAGE, {}])
 def test_later_edits_of_an_adopted_account_send_no_warning(bed, spec):
+    invite(bed, "sam")
     bed.secret("sam", "sam's own password")
     bed.user("sam", **SAME_ADDRESS, **spec)
     assert replaced(bed) == []
@@ -77,6 +88,7 @@ def test_later_edits_of_an_adopted_account_send_no_warning(bed, spec):
 
 
 def test_dry_run_sends_no_warning(bed):
+    invite(bed, "sam")
     dry_run = {"lldap-operator.lukidoescode.com/dry-run": "true"}
     bed.user("sam", passwordPolicy="Generate", annotations=dry_run)
     assert replaced(bed) == []
@@ -87,6 +99,7 @@ def test_account_that_never_had_a_password_gets_its_first_without_a_warning(bed)
     bed.clock.advance(0.25)
     with bed.lldap.database() as store:
         store.create_user("uma", "uma@example.org", "", {})
+    invite(bed, "uma")
     bed.user("uma", passwordPolicy="Generate")
     assert replaced(bed) == []
     assert bed.ready(USER, "uma") == ("True", "Verified")
@@ -99,6 +112,7 @@ def test_rebuilt_cluster_and_restore_from_recycle_bin_send_no_warning(bed):
         assert replaced(bed) == []
         assert bed.ready(USER, "sam") == ("True", "Verified")
 
+    invite(bed, "sam")
     declare()
     rebuild_cluster(bed)
     declare()
@@ -115,11 +129,14 @@ def test_other_namespace_that_takes_a_retained_account_is_warned_of_the_password
         bed.user("wiki", namespace, **policy)
         assert replaced(bed) == []
     bed.delete(USER, "wiki", "team-a")
-    assert replaced(bed) == ["password"]
+    may_take = bed.operator.settings.adoption is not Adoption.NEVER
+    assert replaced(bed) == (["password"] if may_take else [])
+    assert bed.ready(USER, "wiki", "team-b")[1] == ("Verified" if may_take else "NotAdopted")
 
 
 @pytest.mark.parametrize("policy", ["Ignore", "GenerateOnce"])
 def test_warning_comes_when_a_taken_address_is_corrected_in_the_spec(bed, policy):
+    invite(bed, "sam")
     Directory(bed).make_user("tom")
     bed.user("sam", email="tom@by-hand.example", passwordPolicy=policy)
     assert replaced(bed) == []

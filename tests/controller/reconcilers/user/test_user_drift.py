@@ -155,7 +155,7 @@ def test_lldap_change_counts_as_drift_after_pause_but_not_after_dry_run(bed, ann
 
 
 def test_account_deleted_in_lldap_is_recreated_with_a_warning():
-    bed = Bed()
+    bed = Bed(recreate_deleted_accounts=True)
     bed.user("alice")
     bed.run(5)
     assert "CreatedAgain" not in bed.events.reasons()

@@ -143,6 +143,7 @@ def test_database_locked_error_is_retried_without_appearing_in_status(bed):
 
 @pytest.mark.parametrize("policy", ["Ignore", "Manage"])
 def test_account_deleted_during_reconcile_is_created_again(bed, policy):
+    bed.configure(recreate_deleted_accounts=True)
     settled_user(bed, policy=policy, displayName="Al")
 
     def goes():

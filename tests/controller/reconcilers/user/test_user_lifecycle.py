@@ -5,8 +5,9 @@ import json
 import pytest
 
 from controller.api import INSTANCE_LABEL, LLDAP_USER, UNTOUCHED
+from controller.configuration.values import Adoption
 from controller.harness.conditions import ready_of
-from tests.support.directory import Directory
+from tests.support.directory import Directory, invitation
 from tests.support.lifecycle import (
     VERIFIED,
     VIRTUAL,
@@ -102,6 +103,7 @@ def test_older_of_two_users_with_same_username_owns_the_account_until_deleted(be
 
 
 def test_admin_account_is_adopted_only_from_the_operator_namespace(bed):
+    bed.configure(adoption=Adoption.IF_UNPRIVILEGED)
     directory = Directory(bed)
     directory.make_user("boss", "lldap_admin")
     before = directory.user("boss")
@@ -174,7 +176,7 @@ def test_reconcile_at_annotation_restores_password_changed_in_lldap(bed):
 
 def test_every_status_write_includes_the_ready_condition(bed):
     """Flux would treat a status without a Ready condition as healthy."""
-    Directory(bed).make_user("bob")
+    Directory(bed).make_user("bob", owner_attr=invitation("bob"))
     bed.start()
     bed.user("alice", passwordPolicy="GenerateOnce", passwordSecretRef={"name": "alice"})
     bed.user("bob")

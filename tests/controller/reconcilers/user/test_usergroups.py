@@ -6,6 +6,7 @@ import pytest
 
 from controller.api import DRY_RUN_ANNOTATION, INSTANCE_LABEL
 from controller.api.names import USER_LABEL
+from controller.configuration.values import Adoption
 from informers.transport import RawResponse
 from tests.support.bed import Bed
 from tests.support.beds import SecondOperatorBed, run
@@ -213,7 +214,13 @@ def test_membership_deletion_denied_by_admission_policy_is_retried(bed):
 
 def test_moving_user_to_another_instance_recreates_its_generated_memberships():
     bed = Bed()
-    other = SecondOperatorBed(bed, "other", instance="other", virtual_group_namespace="team-b")
+    other = SecondOperatorBed(
+        bed,
+        "other",
+        instance="other",
+        virtual_group_namespace="team-b",
+        adoption=Adoption.IF_UNPRIVILEGED,
+    )
     bed.group("devs")
     bed.user("alice", groups=["devs"])
     run(5, bed, other)

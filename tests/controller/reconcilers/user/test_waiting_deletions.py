@@ -3,6 +3,7 @@
 import pytest
 
 from controller.api.names import SUCCESSOR_ANNOTATION
+from controller.configuration.values import Adoption
 from sandbox.lldap.faults import ConnectionLostError
 from tests.support.access import generate, groups_of, joins, make_groups, password_in, warnings
 from tests.support.directory import Directory
@@ -138,7 +139,7 @@ def test_schema_deletion_waits_while_identical_schema_is_paused(bed):
 @pytest.mark.parametrize("spec", [{}, {"deletionPolicy": "Retain"}], ids=["adopted", "retained"])
 def test_retained_group_warns_that_include_groups_no_longer_applies(bed, spec):
     Directory(bed).make_group("vpn")
-    bed.start()
+    bed.configure(adoption=Adoption.IF_UNPRIVILEGED)
     make_groups(bed, "team")
     make_groups(bed, "vpn", includeGroups=["team"], **spec)
     joins(bed, "ana", ["team"])

@@ -11,7 +11,6 @@ from tests.fuzz.faults.bed import GONE_SECONDS
 from tests.fuzz.faults.workload import workload
 from tests.fuzz.faults.workloads.common import GROUP, OWN, USER, alice
 from tests.fuzz.faults.workloads.users import foreign
-from tests.support.bed import SHIPPED
 
 # The retained objects go first, so that they may be gone before alice's deletion is decided.
 FOLDER = ((GROUP, "club"), (USER, "bob"), (USER, "alice"))
@@ -49,7 +48,7 @@ def _lldap_down(bed):
     bed.lldap.hooks.remove(refuse)
 
 
-@workload(**SHIPPED)
+@workload(defaults_only=True)
 def lone_leaver_deleted_for_good(bed):
     _team(bed)
     yield
@@ -57,7 +56,7 @@ def lone_leaver_deleted_for_good(bed):
     bed.expect("alice", groups=None)
 
 
-@workload(**SHIPPED)
+@workload(defaults_only=True)
 def three_of_thirteen_deleted_for_good(bed):
     _team(bed, others=9)
     yield
@@ -65,7 +64,7 @@ def three_of_thirteen_deleted_for_good(bed):
     bed.expect("alice", groups=None)
 
 
-@workload(**SHIPPED)
+@workload(defaults_only=True)
 def three_of_twelve_deleted_and_applied_again(bed):
     _team(bed, others=8)
     yield
@@ -75,7 +74,7 @@ def three_of_twelve_deleted_and_applied_again(bed):
     bed.expect("alice", groups=["board", "staff"], password=OWN)
 
 
-@workload(**SHIPPED)
+@workload(defaults_only=True)
 def mass_deletion_undone_after_an_outage(bed):
     """Prune one object each second while lldap is down, and undo that when lldap is back."""
     _team(bed)
@@ -90,7 +89,7 @@ def mass_deletion_undone_after_an_outage(bed):
     bed.expect("alice", groups=["board", "staff"], password=OWN)
 
 
-@workload(**SHIPPED)
+@workload(defaults_only=True)
 def mass_deletion_undone_after_the_lock_out(bed):
     _team(bed)
     yield

@@ -25,7 +25,7 @@ from tests.fuzz.sequences.access.state import (
     pair_of,
 )
 from tests.support import accounts, backups, beds
-from tests.support.bed import NAMESPACES, SHIPPED, Bed
+from tests.support.bed import NAMESPACES, Bed
 from tests.support.commandline import operator_settings, run_on
 from tests.support.directory import Directory
 from tests.support.kubebed import status_answer
@@ -84,7 +84,6 @@ class Player:
     def __init__(self, settings):
         self._delay = settings["deletion_delay"]
         rules = {"deletion_delay_seconds": self._delay} if self._delay else {}
-        rules |= {"recycle_bin_seconds": BIN_SECONDS} if settings["recycle_bin"] else {}
         rules |= {"whole_seconds": settings["dates"] == "seconds"}
         if scope := settings["mass_deletion_scope"]:
             rules |= {"mass_deletion_threshold": THRESHOLD}
@@ -92,7 +91,13 @@ class Player:
         # Histories have no LldapAttributeSchemas, because test_schemas.py covers them.
         rules |= {"require_attribute_schema": False}
         self._has_defaults = settings["shipped"]
-        rules |= SHIPPED if self._has_defaults else {"adoption": Adoption(settings["adoption"])}
+        if not self._has_defaults:
+            rules |= {
+                "adoption": Adoption(settings["adoption"]),
+                "recreate_deleted_accounts": True,
+                "recycle_bin_seconds": BIN_SECONDS if settings["recycle_bin"] else 0,
+                "deletion_delay_seconds": self._delay,
+            }
         self.bed = HistoryBed(installed=True, seed=settings["seed"], **rules)
         self.directory = Directory(self.bed)
         self.directory.make_attribute("phone")
