@@ -1,7 +1,8 @@
 """Checks that a mass deletion is recycled and any other is final, independently of the operator.
 
-The checks apply while LLDAP_RECYCLE_BIN_SECONDS is not set. They count in the API server's history
-of all objects, which no crash of the operator can erase.
+The checks apply while LLDAP_RECYCLE_BIN_SECONDS is not set, except that a lock-out must never be
+planned too late. They count in the API server's history of all objects, which no crash of the
+operator can erase.
 """
 
 import datetime
@@ -44,13 +45,20 @@ def against_final_deletion(bed, obj):
 
 
 def against_recycling(bed, obj, values):
-    """Yield the reasons why the entry of `obj` must not get these values of the recycle bin."""
-    if bed.operator.settings.recycle_bin_seconds is not None:
+    """Yield the reasons why the entry of `obj` must not get these values of the recycle bin.
+
+    The delay begins with this write, because an outage can keep the operator from making it sooner.
+    """
+    settings, words = bed.operator.settings, dict(value.split(" ", 1) for value in values)
+    is_default = settings.recycle_bin_seconds is None
+    delay = max(settings.deletion_delay_seconds, DELAY_SECONDS if is_default else 0)
+    if _seconds(words["lock-out-at"]) > math.ceil(bed.clock.now().timestamp() + delay):
+        yield "the lock-out is planned for after the end of the delay"
+    if not is_default:
         return
     own = _life(obj)
     if not _is_mass_deletion(own, _lives_beside(bed, obj)):
         yield "it is not part of a mass deletion"
-    words = dict(value.split(" ", 1) for value in values)
     if _seconds(words["lock-out-at"]) < own.deleted + DELAY_SECONDS:
         yield "a mass deletion keeps access for five minutes"
     if _seconds(words["delete-at"]) < own.deleted + BIN_SECONDS:

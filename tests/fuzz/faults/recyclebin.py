@@ -7,6 +7,8 @@ from lldap.names import BUILT_IN_GROUPS
 from tests.fuzz.faults.stores import annotated, deleting, grants, key_of, owner_attr
 
 _FIELDS = {"LldapUser": "username", "LldapGroup": "displayName"}
+# The clock of a FaultBed moves by at most this much in one step.
+_LONGEST_STEP = datetime.timedelta(seconds=60)
 
 
 def bin_words(row):
@@ -15,15 +17,18 @@ def bin_words(row):
     return dict(value.split(" ", 1) for value in values)
 
 
-def against_sweeping(stores, now, kind, row, operation):
+def against_sweeping(bed, kind, row, operation):
     """Yield the reasons why the recycle bin must not lock out or delete the entry `row` now.
 
     The operator makes these writes without reconciling a Kubernetes object.
     """
-    words = bin_words(row)
+    stores, now, words = bed.safety.stores, bed.clock.now(), bin_words(row)
     due = "delete-at" if operation.startswith("delete") else "lock-out-at"
     if now < datetime.datetime.fromisoformat(words[due]):
         yield f"{due} has not come"
+    is_late = now > datetime.datetime.fromisoformat(words["lock-out-at"]) + _LONGEST_STEP
+    if is_late and "locked-out" not in words and not bed.injector.hit:
+        yield "the lock-out comes late, although no fault has delayed it"
     if operation == "addUserToGroup":
         yield "the recycle bin gives no access"
     if operation == "deleteUser" and stores.token_rights(words["name"]) == "admin":

@@ -120,7 +120,7 @@ class Rights:
         if obj is None and name == "updateUser" and row and not bin_words(row):
             return list(against_erasing(self._stores, row, write.variables["user"]))
         if bin_words(row) and obj is None:
-            return list(against_sweeping(self._stores, self._bed.clock.now(), kind, row, name))
+            return list(against_sweeping(self._bed, kind, row, name))
         if obj is None:
             return ["no object asks for it"]
         if bin_words(row) and not deleting(obj):

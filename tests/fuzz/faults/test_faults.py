@@ -2,10 +2,15 @@
 
 import subprocess
 import sys
+from dataclasses import replace
+from datetime import timedelta
 from pathlib import Path
 
 import pytest
 
+from controller.configuration.settings import Settings
+from controller.reconcilers.recyclebin.recyclebin import RecycleBin
+from controller.reconcilers.recyclebin.sweeper import BinSweeper
 from tests.fuzz.faults.campaign import KEPT, Campaign
 from tests.fuzz.faults.plan import Fault, Plan
 from tests.fuzz.faults.run import Prepared, run
@@ -15,8 +20,8 @@ ROOT = Path(__file__).parents[3]
 # The sample takes every 499th plan. Fault types repeat in a fixed order, so a step that is not a
 # prime could skip some types every time.
 EVERY = 499
-# Each case takes every 33rd workload. A workload's copy with the shipped defaults follows it in the
-# sorted names, so an even step could take only copies, or none.
+# Each case takes every 33rd workload. A workload's unguarded copy follows it in the sorted names,
+# so an even step could take only copies, or none.
 WORKLOAD_STEP = 33
 
 
@@ -107,6 +112,32 @@ def test_harness_reports_operator_with_another_rule_for_mass_deletions(
     prepared = Prepared(workload)
     monkeypatch.setattr(f"controller.reconcilers.massdeletion.{constant}", value)
     assert said in prepared.play(Plan(workload), expected=None).report()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "workload",
+    ["mass-deletion-undone-after-the-lock-out", "admin-locked-out-and-deleted-by-the-bin"],
+)
+def test_harness_reports_operator_that_plans_a_lock_out_too_late(monkeypatch, workload):
+    prepared, right = Prepared(workload), Settings.delay_seconds
+    monkeypatch.setattr(Settings, "delay_seconds", lambda *a, **k: right(*a, **k) + 1)
+    assert "after the end of the delay" in prepared.play(Plan(workload), expected=None).report()
+
+
+@pytest.mark.slow
+def test_harness_reports_operator_that_locks_out_later_than_planned(monkeypatch):
+    workload, right = "mass-deletion-undone-after-the-lock-out", BinSweeper._gather
+
+    def gather(sweeper, entry, state):
+        later = state.lock_out_at + timedelta(minutes=2)
+        return right(sweeper, entry, replace(state, lock_out_at=later))
+
+    prepared = Prepared(workload)
+    monkeypatch.setattr(BinSweeper, "_gather", gather)
+    # The timer would be due at the planned time, and then enqueue the account without end.
+    monkeypatch.setattr(RecycleBin, "set_timer", lambda *_: None)
+    assert "the lock-out comes late" in prepared.play(Plan(workload), expected=None).report()
 
 
 @pytest.mark.slow
