@@ -81,12 +81,15 @@ class Inviter:
         report: Report,
         *,
         dry_run: bool,
+        has_names: bool = False,
     ) -> None:
+        """`has_names` is true if the user chose accounts or groups, rather than all of lldap."""
         self.reserved: list[tuple[Entry, Invitation]] = []
         self._client = client
         self.live_objects = live_objects
         self._report = report
         self._dry_run = dry_run
+        self._has_names = has_names
         self._invited: Counter[str] = Counter()
         self._replaced: dict[tuple[str, str], list[str]] = defaultdict(list)
         self._taken_over: list[str] = []
@@ -189,16 +192,18 @@ class Inviter:
 
         This can be allowed only in two cases:
 
-        - The owning object is known to be deleted. An object of the same namespace takes the entry
-          back without an invitation, and inherits the origin from the owner attribute. The
-          attribute then stays, unless the user has asked for this very invitation (`is_named`).
+        - The owning object is known to be deleted, and the user chose entries by name. A command
+          for all of lldap would take the entries of a team that has yet to apply its files again.
+          An object of the same namespace takes the entry back without an invitation, and inherits
+          the origin from the owner attribute. The attribute then stays, unless the user has asked
+          for this very invitation (`is_named`).
         - The owner is the object being invited, and it had adopted the account from another
           namespace without an invitation.
         """
         live_objects = self.live_objects()
         if (owner := live_objects.owner(entry)) is None:
-            is_needed = is_named or owner_attr.namespace != invitation.namespace
-            return is_needed and live_objects.is_gone(entry)
+            is_moved = self._has_names and owner_attr.namespace != invitation.namespace
+            return (is_named or is_moved) and live_objects.is_gone(entry)
         is_invited = (owner_attr.instance, owner_attr.key) == (invitation.instance, invitation.key)
         return is_invited and bool(owner.recorded.get(TAKEN_FROM))
 

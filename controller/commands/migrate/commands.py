@@ -190,7 +190,10 @@ def _invite_one(arguments: argparse.Namespace, servers: Servers, report: Report)
 
 def _inviter(arguments: argparse.Namespace, servers: Servers, report: Report) -> Inviter:
     live_objects = cache(partial(read_live_objects, servers, report))
-    return Inviter(servers.client, live_objects, report, dry_run=arguments.dry_run)
+    has_names = any(vars(arguments).get(each) for each in ("names", "user", "group"))
+    return Inviter(
+        servers.client, live_objects, report, dry_run=arguments.dry_run, has_names=has_names
+    )
 
 
 def _read_folder(

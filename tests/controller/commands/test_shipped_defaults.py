@@ -191,6 +191,14 @@ def test_invite_gives_group_of_deleted_object_to_another_namespace(admin):
     assert (admin.bed.ready(GROUP, "chess"), admin.web_ui.members("chess")) == (VERIFIED, {"bob"})
 
 
+@pytest.mark.parametrize("command", ["adopt --output accounts", "export"])
+def test_invite_without_names_leaves_group_whose_team_has_yet_to_apply_its_file(admin, command):
+    gone = "created cluster-1 default team-a/chess gone"
+    admin.web_ui.make_group("chess", "bob", owner_attr=gone)
+    assert 'group "chess" (team-a/chess)' in admin.must(f"{command} -n people --invite")
+    assert admin.web_ui.group_owner_attr("chess") == gone
+
+
 @pytest.mark.parametrize(
     "owner",
     ["cluster-1 default people", "cluster-2 default team-a", "cluster-1 other team-a"],
