@@ -6,6 +6,7 @@ and for as long as the deletion is held. Confirming a deletion ends both at once
 
 import argparse
 from collections.abc import Sequence
+from contextlib import suppress
 from typing import Final
 
 from controller.access.lockout import is_locked_out, seems_locked_out
@@ -33,7 +34,7 @@ from controller.ownership.recyclestate import (
 )
 from controller.reconcilers.recyclebin.holdthreshold import deleted_near, is_kept_by_hold
 from informers import ApiFailure, PatchType
-from lldap import Directory, GroupWithMembers, LldapError, User
+from lldap import Directory, GroupWithMembers, LldapError, NotFound, User
 from lldap.names import group_key
 
 NOT_CONFIRMED: Final = 1
@@ -207,11 +208,17 @@ def _confirm(servers: Servers, chosen: Sequence[Recycled]) -> None:
     complain(servers.describe())
     client = servers.client
     for listed, former in chosen:
-        entry = client.user(listed.id) if isinstance(listed, User) else client.group(listed.id)
-        state = recycle_state(entry)
+        state = None
+        with suppress(NotFound):
+            entry = client.user(listed.id) if isinstance(listed, User) else client.group(listed.id)
+            state = recycle_state(entry)
         if not (state and state.can_be_confirmed and state.owner_attr == former.owner_attr):
             label = describe_recycled(listed, former)
-            say(printable(f"{label} was locked out or restored meanwhile, and is left as it is"))
+            say(
+                printable(
+                    f"{label} was locked out, restored or deleted meanwhile, so it is skipped"
+                )
+            )
             continue
         confirmed = state.confirm(servers.clock.now())
         values = {RECYCLE_BIN_ATTRIBUTE: confirmed.values()}

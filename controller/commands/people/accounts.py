@@ -142,6 +142,17 @@ class Accounts:
         adopt = folder_command("adopt", name, instance=instance)
         return f"Apply its file, or the one that {adopt} writes"
 
+    def advise_in_delay(self, user: Resource) -> str:
+        """Say how to lock out the account with this LldapUser's username during its deletion delay.
+
+        Return "" if lldap has no such account, or cannot be read.
+        """
+        account = self.find(lldap_name_of(user)) if self.serves(user) else None
+        state = recycle_state(account) if account else None
+        if account and state and state.can_be_confirmed:
+            return _advise_in_bin(account, state, locks=True)
+        return ""
+
     def serves(self, user: Resource) -> bool:
         """Return whether lldap can be read, and is the lldap of this LldapUser's instance."""
         is_read = self.admins is not None
@@ -152,7 +163,7 @@ def _advise_in_bin(account: User, state: RecycleState, *, locks: bool) -> str:
     if locks and state.can_be_confirmed:
         until = describe_time(state, state.lock_out_at)
         return (
-            f"It is in the recycle bin, and can log in until {until}. To lock it out now, run "
-            + confirm_command(account, state)
+            f"The account is in the recycle bin, and can log in until {until}. To lock it out now, "
+            "run " + confirm_command(account, state)
         )
     return f"The {describe_stay(account, state)}. {how_to_restore(state)}. Then repeat this command"

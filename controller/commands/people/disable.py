@@ -118,6 +118,10 @@ class _Disable:
                 f"{describe_state(user)}. To lock {username} out while the deletion waits, apply "
                 "the object with `disabled: true`"
             )
+        if reason == Reason.CONFLICT and (advice := self._users.accounts.advise_in_delay(user)):
+            raise RefusedError(
+                f"{username} was not disabled, because {user.key} has no account. {advice}"
+            )
         if reason == Reason.NOT_ADOPTED or (
             reason == Reason.PROTECTED_ACCOUNT and has_account(user)
         ):

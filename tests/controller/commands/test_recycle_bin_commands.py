@@ -118,7 +118,22 @@ def test_confirming_keeps_the_members_that_a_lock_out_has_just_remembered(delete
     assert deleted.web_ui.members("chess") == {"dave"}
 
 
-def test_disable_names_the_command_that_ends_the_delay(deleted):
+def test_confirm_all_goes_on_after_an_entry_that_was_purged_meanwhile(deleted, monkeypatch):
+    confirm = deletions._confirm
+
+    def confirm_late(*arguments):
+        deleted.must("purge --user bob")
+        confirm(*arguments)
+
+    monkeypatch.setattr(deletions, "_confirm", confirm_late)
+    assert "user carol is being disabled now" in deleted.must("deletions --confirm-all")
+
+
+@pytest.mark.parametrize("has_namesake", [False, True])
+def test_disable_names_the_command_that_ends_the_delay(deleted, has_namesake):
+    if has_namesake:
+        deleted.bed.user("bob", email="newcomer@example.org")
+        wait(deleted.bed)
     assert "`kubectl lldap deletions --confirm user/bob`" in deleted.must("disable bob", 1)
 
 
