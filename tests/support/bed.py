@@ -22,6 +22,7 @@ import random
 from pathlib import Path
 
 from controller.api import KINDS
+from controller.configuration.config import DELAY_IN_BIN_SECONDS
 from controller.configuration.settings import Settings
 from controller.operator import Dependencies, Operator
 from controller.telemetry.events import EventRecorder
@@ -167,14 +168,18 @@ class Bed(Kubectl):
         clock = SleepingClock(self.clock)
         session = Session(self.lldap_transport, own, clock=clock, call_seconds=CALL_SECONDS)
         clients = [ClientV07(random=os.urandom, stretch=self.stretch), ClientV40()]
+        named = self._settings | options.pop("settings", {})
         settings = Settings(
             **{
                 "instance": "default",
                 "cluster": CLUSTER,
                 "own_user": "admin",
                 "virtual_group_namespace": "lldap-system",
-                **self._settings,
-                **options.pop("settings", {}),
+                # `Config` derives this default, and a bed has no `Config`.
+                "deletion_delay_seconds": (
+                    DELAY_IN_BIN_SECONDS if named.get("recycle_bin_seconds") else 0.0
+                ),
+                **named,
             }
         )
         parts = {

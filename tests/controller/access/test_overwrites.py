@@ -355,7 +355,7 @@ def test_suspended_group_writes_nothing_and_puts_grant_back_when_resumed(annotat
 
 @pytest.mark.parametrize("kind", ["LldapUser", "LldapGroup"])
 def test_overwritten_grant_is_not_restored_from_recycle_bin_as_member_added_in_lldap(kind):
-    one, two = start(recycle_bin_seconds=WEEK)
+    one, two = start(deletion_delay_seconds=0, recycle_bin_seconds=WEEK)
     overwrite(one, two)
     wait(one, two)
     if kind == "LldapUser":
@@ -372,7 +372,7 @@ def test_overwritten_grant_is_not_restored_from_recycle_bin_as_member_added_in_l
 
 
 def test_overwritten_grant_is_not_written_to_account_in_recycle_bin():
-    one, two = start(recycle_bin_seconds=WEEK)
+    one, two = start(deletion_delay_seconds=0, recycle_bin_seconds=WEEK)
     overwrite(one, two)
     one.delete("LldapUser", "pia")
     one.settle()

@@ -23,7 +23,7 @@ def password_of(bed):
 
 def history(policy, reference):
     """Take an account from creation to purge, and return the lldap and API server writes."""
-    bed = Bed(recycle_bin_seconds=30)
+    bed = Bed(deletion_delay_seconds=0, recycle_bin_seconds=30)
 
     def declare(**spec):
         bed.user("alice", "", object="mum", passwordPolicy=policy, **reference, **spec)

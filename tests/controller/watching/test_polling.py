@@ -136,7 +136,7 @@ def test_poll_writes_nothing_to_lldap_for_paused_or_dry_run_user(bed, annotation
 
 
 def test_poll_removes_recycled_account_from_group_it_was_added_to():
-    bed = PollingBed(recycle_bin_seconds=86_400)
+    bed = PollingBed(deletion_delay_seconds=0, recycle_bin_seconds=86_400)
     bed.delete("LldapUser", "bob")
     bed.rest()
     bed.directory.add("bob", "sales")

@@ -129,7 +129,7 @@ def adoption(bed):
     admin.make_group("empty")
     admin.make_group("full", "boss")
     # Restart the operator, so that its first read of lldap includes these accounts and groups.
-    bed.start()
+    bed.configure(adoption=Adoption.IF_UNPRIVILEGED)
     for name in ("plain", "reader"):
         bed.user(name, displayName="Taken")
     for name in ("empty", "full"):

@@ -36,7 +36,7 @@ def stack():
 
 def bed_for(server, stack, monkeypatch):
     monkeypatch.setattr(RealLldapBed, "url", server.url)
-    bed = RealLldapBed(recycle_bin_seconds=86_400)
+    bed = RealLldapBed(deletion_delay_seconds=0, recycle_bin_seconds=86_400)
     stack.callback(hang_up, bed)
     return bed
 

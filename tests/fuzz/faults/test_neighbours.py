@@ -70,6 +70,8 @@ def objects(bed, name):
 @pytest.mark.sampled(every=4, ci=4)
 def test_valid_objects_reconcile_without_delay_while_other_objects_keep_failing(answer):
     bed, hit = new_bed(), []
+    # The clock must not move, so a deletion must not wait for further deletions either.
+    bed.configure(recycle_bin_seconds=0)
 
     def hook(call, forward):
         if POISON not in lldap_label(call):

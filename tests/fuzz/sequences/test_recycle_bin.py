@@ -11,6 +11,7 @@ import pytest
 
 from controller.api import KINDS
 from controller.api.names import OPERATOR_ATTRIBUTES
+from controller.configuration.values import Adoption
 from tests.fuzz.faults.recyclebin import bin_words
 from tests.support import accounts
 from tests.support.bed import Bed
@@ -36,8 +37,9 @@ class History:
 
     def __init__(self, seed):
         self.random, self.steps, self._count = random.Random(seed), [], 0
-        self.bed = Bed(deletion_delay_seconds=DELAY, recycle_bin_seconds=7 * 86_400)
-        self.beds = self.bed, Bed(deletion_delay_seconds=DELAY)
+        both = {"deletion_delay_seconds": DELAY, "adoption": Adoption.IF_UNPRIVILEGED}
+        self.bed = Bed(recycle_bin_seconds=7 * 86_400, **both)
+        self.beds = self.bed, Bed(recycle_bin_seconds=0, **both)
 
     def play_round(self):
         """Play some deletions and four other steps, and then wait out the deletion delay.

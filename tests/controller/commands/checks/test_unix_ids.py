@@ -29,7 +29,7 @@ def test_validate_warns_of_duplicate_unix_ids_but_ignores_variables_and_primary_
 
 
 def test_plan_warns_of_uidnumber_shared_with_disabled_or_recycle_bin_account():
-    bed, same = Bed(recycle_bin_seconds=86400), numbers(uidnumber="5001")
+    bed, same = Bed(deletion_delay_seconds=0, recycle_bin_seconds=86400), numbers(uidnumber="5001")
     apply(bed, [*SCHEMAS, user("a", **same), user("b", disabled=True, **same)])
     bed.delete("LldapUser", "a")
     bed.run(400, step=100)

@@ -8,7 +8,7 @@ import pytest
 
 from controller.api import GROUP, INSTANCE_LABEL, KINDS, LLDAP_GROUP, LLDAP_USER
 from controller.api.names import GRANTS_ATTRIBUTE, OWNER_ATTRIBUTE, RECYCLE_BIN_ATTRIBUTE
-from controller.configuration.values import server_context
+from controller.configuration.values import Adoption, server_context
 from controller.process.clock import SystemClock
 from lldap import Session
 from lldap.serverkey import ServerKey
@@ -357,7 +357,7 @@ def test_doctor_counts_unreconciled_object_in_summary_but_exits_0(doctor_bed):
 
 
 def test_doctor_reports_account_that_can_still_log_in_after_lldapuser_is_deleted():
-    bed = Bed(recycle_bin_seconds=3600)
+    bed = Bed(deletion_delay_seconds=0, recycle_bin_seconds=3600, adoption=Adoption.IF_UNPRIVILEGED)
     for name in ("adopted", "by-hand", "disabled", "back"):
         Directory(bed).make_user(name)
     bed.start()

@@ -58,7 +58,7 @@ def populate(bed, users, groups):
 
 @pytest.mark.slow
 def test_applying_export_changes_only_operator_attributes_in_lldap():
-    bed = Bed()
+    bed = Bed(adoption=Adoption.IF_UNPRIVILEGED)
     edges = populate(bed, users=20, groups=5)
     directory = Directory(bed)
     before = directory.dump()

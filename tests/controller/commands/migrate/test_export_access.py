@@ -25,7 +25,12 @@ def folder(tmp_path, monkeypatch):
 
 
 def started(bed):
-    bed.start(settings={"virtual_group_namespace": "team-a", "recycle_bin_seconds": 86400})
+    bed.configure(
+        virtual_group_namespace="team-a",
+        adoption=Adoption.IF_UNPRIVILEGED,
+        recycle_bin_seconds=86400,
+        deletion_delay_seconds=0,
+    )
     fill_lldap(bed)
     bed.run(20, step=5)
     return bed
@@ -33,7 +38,7 @@ def started(bed):
 
 @pytest.fixture
 def bed():
-    return started(Bed(adoption=Adoption.IF_UNPRIVILEGED))
+    return started(Bed())
 
 
 def run(bed, *flags):

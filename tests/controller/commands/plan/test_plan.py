@@ -380,7 +380,7 @@ def test_plan_describes_moves_to_and_restores_from_recycle_bin():
 
 
 def test_plan_shows_no_change_when_user_is_deleted_between_cluster_and_lldap_reads():
-    bed = Bed(recycle_bin_seconds=3600)
+    bed = Bed(deletion_delay_seconds=0, recycle_bin_seconds=3600)
     apply(bed, [CREW, IDA])
     removed = []
 

@@ -52,7 +52,7 @@ def test_plan_predicts_memberships_restored_from_recycle_bin(case):
 
 
 def test_plan_of_restore_lists_fields_changed_or_removed_by_new_manifest():
-    bed = Bed(recycle_bin_seconds=3600)
+    bed = Bed(deletion_delay_seconds=0, recycle_bin_seconds=3600)
     apply(bed, [user("alice", firstName="Alice", lastName="Old")])
     bed.delete("LldapUser", "alice")
     bed.run(120, step=30)
@@ -94,7 +94,7 @@ def test_plan_says_that_an_enabled_person_needs_a_password_reset():
 
 
 def test_plan_warns_about_restore_only_if_a_membership_is_not_restored():
-    bed = Bed(recycle_bin_seconds=3600)
+    bed = Bed(deletion_delay_seconds=0, recycle_bin_seconds=3600)
     apply(bed, [user("alice"), user("bob")])
     Directory(bed).add("alice", "lldap_strict_readonly")
     bed.start(settings={"adoption": Adoption.ALWAYS})

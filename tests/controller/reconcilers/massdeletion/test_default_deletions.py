@@ -51,7 +51,7 @@ def test_deletion_is_recycled_only_from_three_objects_and_a_quarter(people, dele
 
 @pytest.mark.parametrize(("seconds", "expected"), [(0, "ggg"), (9000, "bbb")])
 def test_explicit_setting_decides_every_deletion_without_a_wait(seconds, expected):
-    bed, names = firm(3, recycle_bin_seconds=seconds)
+    bed, names = firm(3, deletion_delay_seconds=0, recycle_bin_seconds=seconds)
     delete(bed, names)
     assert fates(bed, names) == expected
 

@@ -223,7 +223,7 @@ def test_objects_referring_to_entry_in_recycle_bin_explain_how_to_restore(bed, s
 
 
 def test_lock_out_does_not_wait_for_its_own_object_in_a_list_from_the_same_second():
-    bed = Bed(recycle_bin_seconds=7 * 86_400)
+    bed = Bed(deletion_delay_seconds=0, recycle_bin_seconds=7 * 86_400)
     names = [f"person-{number}" for number in range(16)]
     for name in names:
         bed.user(name)

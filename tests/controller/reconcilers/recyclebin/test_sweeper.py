@@ -93,7 +93,9 @@ def test_paused_object_postpones_lock_out_and_deletion_until_object_is_deleted(b
 
 @pytest.mark.parametrize("server", ["whole seconds", "no dates"])
 def test_lock_out_emits_one_event_when_password_dates_are_coarse_or_missing(server):
-    bed = Bed(recycle_bin_seconds=2000, whole_seconds=server == "whole seconds")
+    bed = Bed(
+        deletion_delay_seconds=0, recycle_bin_seconds=2000, whole_seconds=server == "whole seconds"
+    )
     bed.lldap.hooks += [accounts.without_dates] * (server == "no dates")
     bed.user("dana")
     bed.settle()
@@ -128,7 +130,7 @@ def test_parent_group_access_ends_after_deletion_delay_and_returns_on_group_rest
 
 
 def test_deletion_rate_limit_applies_to_lock_outs():
-    bed, names = Bed(recycle_bin_seconds=1000), ["a", "b", "c"]
+    bed, names = Bed(deletion_delay_seconds=0, recycle_bin_seconds=1000), ["a", "b", "c"]
     bed.start(max_deletions_per_minute=2)
     for name in names:
         bed.user(name)

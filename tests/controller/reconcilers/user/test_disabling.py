@@ -295,7 +295,7 @@ def test_status_lists_lost_groups_until_account_rejoins_or_reconcile_at_is_set()
 
 
 def test_account_restored_before_its_lock_out_is_confirmed_gets_a_new_password():
-    bed = Bed(whole_seconds=True, recycle_bin_seconds=3600)
+    bed = Bed(whole_seconds=True, deletion_delay_seconds=0, recycle_bin_seconds=3600)
     bed.user("wiki", **generate("wiki"))
     bed.run(3)
     old = password_in(bed, "wiki")

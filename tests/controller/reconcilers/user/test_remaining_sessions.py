@@ -64,7 +64,7 @@ def test_password_reset_and_admin_removal_finish_with_warning_when_sessions_rema
 
 @pytest.mark.parametrize("seconds", [0, 100])
 def test_account_is_deleted_with_warning_when_sessions_cannot_be_ended(seconds):
-    bed = enrolled_admin(recycle_bin_seconds=seconds)
+    bed = enrolled_admin(deletion_delay_seconds=0, recycle_bin_seconds=seconds)
     bed.delete(USER, "bob")
     bed.run(200, step=10)
     assert not has_account(bed, "bob")

@@ -41,7 +41,7 @@ def admin_locked_out_and_deleted_by_the_bin(bed):
     bed.expect("alice", groups=None, secrets=[], token="none")
 
 
-@workload(**LONG)
+@workload(deletion_delay_seconds=0.0, **LONG)
 def user_restored_after_the_lock_out(bed):
     _member(bed, "Ignore")
     bed.directory.make_group("book-club", "alice")
@@ -62,7 +62,7 @@ def group_renamed_and_deleted_by_the_bin(bed):
     bed.expect("bob", groups=[])
 
 
-@workload(**LONG)
+@workload(deletion_delay_seconds=0.0, **LONG)
 def group_emptied_and_restored(bed):
     _member(bed, "Ignore")
     bed.directory.make_user("bob", "staff")

@@ -26,7 +26,7 @@ DEFAULTS = {
     "dates": "exact",
     "mass_deletion_scope": None,
     # The shipped defaults replace "adoption", and exclude "recycle_bin" and "mass_deletion_scope".
-    "shipped": False,
+    "shipped": True,
 }
 WEIGHTS = {
     "create": 16,
@@ -352,10 +352,10 @@ def random_history(seed, without=()):
         drawn |= _GUARD_NEEDS
     else:
         drawn["mass_deletion_scope"] = None
-    if seed % 3 == 2 and "shipped" not in without:
-        drawn = {key: each for key, each in drawn.items() if key not in _NOT_WITH_SHIPPED}
-        drawn["shipped"] = True
-    settings = DEFAULTS | {key: value for key, value in drawn.items() if key not in without}
+    is_shipped = seed % 3 == 2 and "shipped" not in without
+    left_out = {*without, *(_NOT_WITH_SHIPPED if is_shipped else ())}
+    settings = DEFAULTS | {key: value for key, value in drawn.items() if key not in left_out}
+    settings["shipped"] = is_shipped
     model, steps = Model(settings), []
     for proposed in islice(_Author(source, model, without).rounds(), ROUNDS):
         taken = []
@@ -390,7 +390,8 @@ def shrink(history, fails):
 def _simplified(history):
     for key, value in DEFAULTS.items():
         is_needed = history.settings["mass_deletion_scope"] and key in _GUARD_NEEDS
-        if history.settings[key] != value and not is_needed:
+        # The steps of a history are possible only with the defaults that it was drawn for.
+        if history.settings[key] != value and not is_needed and key != "shipped":
             yield replace(history, settings=history.settings | {key: value})
     for at, (*head, last) in enumerate(history.steps):
         for smaller in _smaller(last):

@@ -391,6 +391,8 @@ class Player:
     def _second_cluster(self):
         if self._second is None:
             own = {"api": Bed(seed=2), "options": {"resync_seconds": RESYNC_SECONDS}}
+            # `claim_in_second_cluster` deletes its object without moving the clock.
+            own["recycle_bin_seconds"] = 0
             self._second = beds.SecondOperatorBed(self.bed, "second", cluster="cluster-2", **own)
             self._second.settle()
         return self._second

@@ -1,5 +1,6 @@
 # Histories that once failed, in the form in which the test prints them.
 a name is removed after a restore:
+  settings: {shipped: false}
   steps:
     - [create, green, {}]
     - [create, ann, {groups: [green]}]
@@ -8,6 +9,7 @@ a name is removed after a restore:
     - [edit, ann, {groups: []}]
     - [settle]
 a membership keeps a retained account in a shared group with exact members:
+  settings: {shipped: false}
   steps:
     - [create, blue, {allowedNamespaces: ['*'], exactMembers: true}]
     - [create, bob, {deletionPolicy: Retain, groups: [blue]}]
@@ -16,6 +18,7 @@ a membership keeps a retained account in a shared group with exact members:
     - [delete, bob, background]
     - [settle]
 a crash while a user is retained leaves its groups to no membership:
+  settings: {shipped: false}
   steps:
     - [make_by_hand, ann]
     - [create, red, {}]
@@ -28,6 +31,7 @@ a crash while a user is retained leaves its groups to no membership:
     - [edit, ann-red, {expiresAt: '2030-01-01'}]
     - [settle]
 a paused user leaves a group that no longer includes its group:
+  settings: {shipped: false}
   steps:
     - [create, red, {}]
     - [create, green, {includeGroups: [red]}]
@@ -37,6 +41,7 @@ a paused user leaves a group that no longer includes its group:
     - [edit, green, {includeGroups: []}]
     - [settle]
 who is taken out by exactMembers leaves the including group at once:
+  settings: {shipped: false}
   steps:
     - [create, green, {exactMembers: true}]
     - [create, red, {includeGroups: [green]}]
@@ -45,6 +50,7 @@ who is taken out by exactMembers leaves the including group at once:
     - [delete, bob, background]
     - [settle]
 two groups with exact members in a cycle keep no stranger in:
+  settings: {shipped: false}
   steps:
     - [create, green, {exactMembers: true, includeGroups: [red]}]
     - [create, red, {exactMembers: true, includeGroups: [green]}]
@@ -54,6 +60,7 @@ two groups with exact members in a cycle keep no stranger in:
     - [add_by_hand, bob, green]
     - [settle]
 whom a group keeps for a retained group, it passes up:
+  settings: {shipped: false}
   steps:
     - [create, red, {deletionPolicy: Retain}]
     - [create, green, {includeGroups: [red]}]
@@ -64,7 +71,7 @@ whom a group keeps for a retained group, it passes up:
     - [create, blue, {allowedNamespaces: ['*'], includeGroups: [green]}]
     - [settle]
 a cycle of retained groups need not keep an adopted user who is deleted with them:
-  settings: {namespaces: [team-b, team-a]}
+  settings: {shipped: false, namespaces: [team-b, team-a]}
   steps:
     - [make_by_hand, green]
     - [make_by_hand, ann]
@@ -75,6 +82,7 @@ a cycle of retained groups need not keep an adopted user who is deleted with the
     - [delete_namespace, team-b]
     - [settle]
 nobody is kept through a group that exactMembers took it out of:
+  settings: {shipped: false}
   steps:
     - [create, red, {exactMembers: true, includeGroups: [blue]}]
     - [create, blue, {}]
@@ -85,6 +93,7 @@ nobody is kept through a group that exactMembers took it out of:
     - [add_by_hand, cyd, red]
     - [settle]
 nobody is kept through a group that it never joined:
+  settings: {shipped: false}
   steps:
     - [create, blue, {deletionPolicy: Retain}]
     - [create, green, {includeGroups: [red]}]
@@ -98,6 +107,7 @@ nobody is kept through a group that it never joined:
     - [delete, ann, background]
     - [settle]
 an expired membership lets a restored user take over:
+  settings: {shipped: false}
   steps:
     - [create, bob, {groups: [lldap_strict_readonly]}]
     - [create, bob-lldap_strict_readonly, {}]
@@ -106,6 +116,7 @@ an expired membership lets a restored user take over:
     - [restore, []]
     - [settle]
 a restored group that is no longer paused steps in:
+  settings: {shipped: false}
   steps:
     - [create, red, {}]
     - [create, green, {includeGroups: [red]}]
@@ -118,7 +129,7 @@ a restored group that is no longer paused steps in:
     - [edit, ann, {groups: [red]}]
     - [settle]
 a group without its object keeps nobody whose namespace is taken off:
-  settings: {namespaces: [team-b, team-a]}
+  settings: {shipped: false, namespaces: [team-b, team-a]}
   steps:
     - [create, blue, {deletionPolicy: Retain}]
     - [create, red, {allowedNamespaces: [team-a], includeGroups: [blue]}]
@@ -129,6 +140,7 @@ a group without its object keeps nobody whose namespace is taken off:
     - [edit, red, {allowedNamespaces: null}]
     - [settle]
 a dry-run foresees a missing Secret:
+  settings: {shipped: false}
   steps:
     - [create, ann, {passwordPolicy: Manage}]
     - [rest, ann, dry-run]
@@ -136,13 +148,14 @@ a dry-run foresees a missing Secret:
     - [rest, ann, '']
     - [settle]
 a disabled account that a built-in group protects does not stay Progressing:
-  settings: {adoption: IfUnprivileged}
+  settings: {shipped: false, adoption: IfUnprivileged}
   steps:
     - [create, cyd, {disabled: true}]
     - [settle]
     - [add_by_hand, cyd, lldap_strict_readonly]
     - [settle]
 another namespace takes nobody out of a group that includes a renamed one:
+  settings: {shipped: false}
   steps:
     - [create, blue, {allowedNamespaces: ['*']}]
     - [create, green, {allowedNamespaces: ['*'], includeGroups: [blue]}]
@@ -151,6 +164,7 @@ another namespace takes nobody out of a group that includes a renamed one:
     - [rename_group, blue, name reused]
     - [settle]
 a retained user keeps a group although its membership goes with the namespace:
+  settings: {shipped: false}
   steps:
     - [create, red, {allowedNamespaces: ['*']}]
     - [create, cyd, {groups: [red], deletionPolicy: Retain}]
@@ -159,6 +173,7 @@ a retained user keeps a group although its membership goes with the namespace:
     - [delete_namespace, team-a]
     - [settle]
 a built-in group that is included without its consent keeps no revoked member:
+  settings: {shipped: false}
   steps:
     - [create, blue, {allowedNamespaces: ['*'], includeGroups: [lldap_admin]}]
     - [create, bob, {groups: [lldap_admin]}]
@@ -167,7 +182,7 @@ a built-in group that is included without its consent keeps no revoked member:
     - [delete, bob-blue, background]
     - [settle]
 a dry-run foresees that a group is restored from the recycle bin:
-  settings: {recycle_bin: true}
+  settings: {shipped: false, recycle_bin: true}
   steps:
     - [create, green, {}]
     - [settle]
@@ -179,6 +194,7 @@ a dry-run foresees that a group is restored from the recycle bin:
     - [rest, green, '']
     - [settle]
 a dry-run of enabling foresees that the first password's Secret is missing:
+  settings: {shipped: false}
   steps:
     - [create, cyd, {disabled: true, passwordPolicy: InitialOnly}]
     - [settle]
@@ -188,6 +204,7 @@ a dry-run of enabling foresees that the first password's Secret is missing:
     - [rest, cyd, '']
     - [settle]
 a group that an account only waits for keeps it in no exact group:
+  settings: {shipped: false}
   steps:
     - [make_by_hand, ann]
     - [create, green, {exactMembers: true, includeGroups: [lldap_strict_readonly]}]
@@ -196,7 +213,7 @@ a group that an account only waits for keeps it in no exact group:
     - [add_by_hand, ann, green]
     - [settle]
 a user's status follows the deletion of a group that was not Ready:
-  settings: {namespaces: [team-b, team-a]}
+  settings: {shipped: false, namespaces: [team-b, team-a]}
   steps:
     - [create, blue, {allowedNamespaces: ['*'], includeGroups: [lldap_strict_readonly]}]
     - [create, ann, {groups: [blue, lldap_strict_readonly]}]
@@ -208,6 +225,7 @@ a user's status follows the deletion of a group that was not Ready:
     - [rest, blue, '']
     - [settle]
 exactMembers removes a paused and disabled user that was added in lldap:
+  settings: {shipped: false}
   steps:
     - [create, red, {exactMembers: true}]
     - [create, ann, {groups: [red], disabled: true}]
@@ -217,6 +235,7 @@ exactMembers removes a paused and disabled user that was added in lldap:
     - [add_by_hand, ann, red]
     - [settle]
 a membership's dry-run foresees that the account waits for its password:
+  settings: {shipped: false}
   steps:
     - [make_by_hand, ann]
     - [create, red, {}]
@@ -227,6 +246,7 @@ a membership's dry-run foresees that the account waits for its password:
     - [rest, ann-red, '']
     - [settle]
 the deletion of a disabled user waits for lldap, which may have a group that is not cached:
+  settings: {shipped: false}
   steps:
     - [make_by_hand, blue]
     - [create, ann, {deletionPolicy: Retain, disabled: true}]
@@ -236,6 +256,7 @@ the deletion of a disabled user waits for lldap, which may have a group that is 
     - [delete, ann, background]
     - [settle]
 a member does not leave a group that includes it as soon as its password is set:
+  settings: {shipped: false}
   steps:
     - [make_by_hand, ann]
     - [create, red, {}]
@@ -248,6 +269,7 @@ a member does not leave a group that includes it as soon as its password is set:
     - [edit, ann, {groups: [red]}]
     - [settle]
 the generated membership does not take that member out either:
+  settings: {shipped: false}
   steps:
     - [make_by_hand, ann]
     - [create, red, {}]
@@ -262,6 +284,7 @@ the generated membership does not take that member out either:
     - [rest, ann, '']
     - [settle]
 that member leaves if its password cannot be set:
+  settings: {shipped: false}
   steps:
     - [make_by_hand, ann]
     - [create, red, {}]
@@ -273,6 +296,7 @@ that member leaves if its password cannot be set:
     - [edit, ann, {groups: [red]}]
     - [settle]
 a user's dry-run names no group that the account cannot join without its password:
+  settings: {shipped: false}
   steps:
     - [make_by_hand, ann]
     - [write_secret, ann-1]
@@ -283,6 +307,7 @@ a user's dry-run names no group that the account cannot join without its passwor
     - [rest, ann, '']
     - [settle]
 a membership with a group's new name does not replace the old name in spec.groups:
+  settings: {shipped: false}
   steps:
     - [create, red, {}]
     - [create, bob, {groups: [red]}]
@@ -294,6 +319,7 @@ a membership with a group's new name does not replace the old name in spec.group
     - [delete, bob-red, background]
     - [settle]
 the old name in spec.groups also outlasts the expiry of such a membership:
+  settings: {shipped: false}
   steps:
     - [create, red, {}]
     - [create, bob, {groups: [red]}]
@@ -305,6 +331,7 @@ the old name in spec.groups also outlasts the expiry of such a membership:
     - [new_year]
     - [settle]
 GenerateOnce does not delete a Secret that Manage has left to people:
+  settings: {shipped: false}
   steps:
     - [create, cyd, {passwordPolicy: Generate}]
     - [settle]
@@ -314,6 +341,7 @@ GenerateOnce does not delete a Secret that Manage has left to people:
     - [change_password, cyd]
     - [settle]
 a policy that came and went during a pause leaves no Secret to people:
+  settings: {shipped: false}
   steps:
     - [create, ann, {passwordPolicy: Generate}]
     - [settle]
@@ -324,6 +352,7 @@ a policy that came and went during a pause leaves no Secret to people:
     - [rest, ann, '']
     - [settle]
 a new object with GenerateOnce moves the first password to its own Secret:
+  settings: {shipped: false}
   steps:
     - [create, ann, {passwordPolicy: GenerateOnce, deletionPolicy: Retain}]
     - [settle]
@@ -332,6 +361,7 @@ a new object with GenerateOnce moves the first password to its own Secret:
     - [create, ann, {passwordPolicy: GenerateOnce, passwordSecretRef: {name: ann-2}}]
     - [settle]
 a name takes over from the inclusion of a group that is retained in an outage:
+  settings: {shipped: false}
   steps:
     - [create, red, {deletionPolicy: Retain, includeGroups: [green]}]
     - [create, green, {}]
@@ -344,6 +374,7 @@ a name takes over from the inclusion of a group that is retained in an outage:
     - [edit, bob, {groups: []}]
     - [settle]
 a first password that was changed goes, although its Secret cannot get its new name:
+  settings: {shipped: false}
   steps:
     - [write_secret, ann-2]
     - [create, ann, {passwordPolicy: GenerateOnce}]
@@ -353,7 +384,7 @@ a first password that was changed goes, although its Secret cannot get its new n
     - [change_password, ann]
     - [settle]
 a user says that a group is missing once the recycle bin has renamed it:
-  settings: {deletion_delay: 30, recycle_bin: true}
+  settings: {shipped: false, deletion_delay: 30, recycle_bin: true}
   steps:
     - [create, red, {}]
     - [create, ann, {groups: [red]}]
@@ -361,7 +392,7 @@ a user says that a group is missing once the recycle bin has renamed it:
     - [delete, red, background]
     - [settle]
 a protected account leaves what spec.groups gave it when its object is deleted with Delete:
-  settings: {adoption: IfUnprivileged, namespaces: [team-b, team-a]}
+  settings: {shipped: false, adoption: IfUnprivileged, namespaces: [team-b, team-a]}
   steps:
     - [create, green, {}]
     - [create, bob, {deletionPolicy: Delete, groups: [green]}]
@@ -370,6 +401,7 @@ a protected account leaves what spec.groups gave it when its object is deleted w
     - [delete, bob, background]
     - [settle]
 every group counts again when an account is deleted:
+  settings: {shipped: false}
   steps:
     - [create, blue, {}]
     - [create, green, {allowedNamespaces: ['*'], includeGroups: [blue]}]
@@ -378,7 +410,7 @@ every group counts again when an account is deleted:
     - [delete, cyd, background]
     - [settle]
 a dry run says that a disabled account stays in the built-in group that protects it:
-  settings: {adoption: IfUnprivileged, namespaces: [team-b, team-a]}
+  settings: {shipped: false, adoption: IfUnprivileged, namespaces: [team-b, team-a]}
   steps:
     - [create, ann, {disabled: true}]
     - [settle]
@@ -388,7 +420,7 @@ a dry run says that a disabled account stays in the built-in group that protects
     - [rest, ann, '']
     - [settle]
 another namespace takes nobody out of an including group by leaving a namesake behind:
-  settings: {recycle_bin: true}
+  settings: {shipped: false, recycle_bin: true}
   steps:
     - [create, red, {}]
     - [create, blue, {allowedNamespaces: ['*'], includeGroups: [red]}]
@@ -397,6 +429,7 @@ another namespace takes nobody out of an including group by leaving a namesake b
     - [rename_group, red, name reused]
     - [settle]
 an enabled account that never had a password waits for none, whichever policy enabled it:
+  settings: {shipped: false}
   steps:
     - [create, green, {}]
     - [create, bob, {disabled: true}]
@@ -408,7 +441,7 @@ an enabled account that never had a password waits for none, whichever policy en
     - [edit, bob, {passwordPolicy: Generate, groups: [green]}]
     - [settle]
 a group counts the member that comes back from the recycle bin:
-  settings: {recycle_bin: true}
+  settings: {shipped: false, recycle_bin: true}
   steps:
     - [create, blue, {}]
     - [create, ann, {}]
@@ -419,6 +452,7 @@ a group counts the member that comes back from the recycle bin:
     - [create, ann, {}]
     - [settle]
 a name that was never granted does not vouch for a member that was added in lldap:
+  settings: {shipped: false}
   steps:
     - [create, blue, {exactMembers: true}]
     - [create, ann, {groups: [blue]}]
@@ -428,6 +462,7 @@ a name that was never granted does not vouch for a member that was added in llda
     - [rest, ann, dry-run]
     - [settle]
 a first password that was changed loses its Secret although the key changed too:
+  settings: {shipped: false}
   steps:
     - [create, ann, {passwordPolicy: GenerateOnce, passwordSecretRef: {name: ann-2}}]
     - [settle]
@@ -435,6 +470,7 @@ a first password that was changed loses its Secret although the key changed too:
     - [change_key]
     - [settle]
 an account that was taken over stays in a group that includes its group:
+  settings: {shipped: false}
   steps:
     - [create, green, {allowedNamespaces: ['*']}]
     - [create, red, {includeGroups: [green]}]
@@ -445,6 +481,7 @@ an account that was taken over stays in a group that includes its group:
     - [adopt_elsewhere, bob, {groups: [green], passwordPolicy: Manage}]
     - [settle]
 a renamed group keeps a member in an including group that it has joined by two inclusions:
+  settings: {shipped: false}
   steps:
     - [create, red, {}]
     - [create, green, {}]
@@ -456,6 +493,7 @@ a renamed group keeps a member in an including group that it has joined by two i
     - [edit, ann, {groups: [green]}]
     - [settle]
 no inclusion adds an account again while the deletion of its object takes it out:
+  settings: {shipped: false}
   steps:
     - [make_by_hand, green]
     - [make_by_hand, bob]
@@ -466,6 +504,7 @@ no inclusion adds an account again while the deletion of its object takes it out
     - [delete_all, lldap-system, background]
     - [settle]
 a deleted membership waits in dry-run if admission would refuse the name that replaces it:
+  settings: {shipped: false}
   steps:
     - [create, blue, {allowedNamespaces: ['*']}]
     - [create, bob, {groups: [blue]}]
@@ -476,7 +515,7 @@ a deleted membership waits in dry-run if admission would refuse the name that re
     - [delete, bob-blue, background]
     - [settle]
 a dry run says that a protected account would not get its password:
-  settings: {adoption: IfUnprivileged, namespaces: [team-b, team-a]}
+  settings: {shipped: false, adoption: IfUnprivileged, namespaces: [team-b, team-a]}
   steps:
     - [create, ann, {}]
     - [settle]
@@ -487,6 +526,7 @@ a dry run says that a protected account would not get its password:
     - [rest, ann, '']
     - [settle]
 a dry run knows that a membership would spare a member:
+  settings: {shipped: false}
   steps:
     - [create, blue, {allowedNamespaces: [lldap-system], exactMembers: true, includeGroups: [red]}]
     - [create, green, {allowedNamespaces: ['*']}]
@@ -500,7 +540,7 @@ a dry run knows that a membership would spare a member:
     - [rest, cyd-blue, '']
     - [settle]
 an account is disabled as soon as the built-in group that protected it allows its namespace:
-  settings: {adoption: IfUnprivileged, namespaces: [team-b, team-a]}
+  settings: {shipped: false, adoption: IfUnprivileged, namespaces: [team-b, team-a]}
   steps:
     - [create, bob, {disabled: true}]
     - [settle]
@@ -509,6 +549,7 @@ an account is disabled as soon as the built-in group that protected it allows it
     - [edit, lldap_strict_readonly, {allowedNamespaces: [team-b]}]
     - [settle]
 a deletion in dry-run reads the groups of a disabled account, as the real deletion does:
+  settings: {shipped: false}
   steps:
     - [create, green, {}]
     - [create, bob, {deletionPolicy: Retain, disabled: true}]
@@ -518,6 +559,7 @@ a deletion in dry-run reads the groups of a disabled account, as the real deleti
     - [add_by_hand, bob, green]
     - [settle]
 a membership that is deleted in dry-run leaves no reason behind an inclusion:
+  settings: {shipped: false}
   steps:
     - [create, red, {}]
     - [create, green, {includeGroups: [red]}]
@@ -532,6 +574,7 @@ a membership that is deleted in dry-run leaves no reason behind an inclusion:
     - [edit, ann, {groups: []}]
     - [settle]
 a retained user that is deleted in dry-run leaves no dropped name behind an inclusion:
+  settings: {shipped: false}
   steps:
     - [create, red, {}]
     - [create, green, {includeGroups: [red]}]
@@ -546,6 +589,7 @@ a retained user that is deleted in dry-run leaves no dropped name behind an incl
     - [edit, green, {includeGroups: []}]
     - [settle]
 a member whose name admission refuses by now stays through two renamings:
+  settings: {shipped: false}
   steps:
     - [create, red, {}]
     - [create, ann, {groups: [red]}]
@@ -558,6 +602,7 @@ a member whose name admission refuses by now stays through two renamings:
     - [rename_group, red, '']
     - [settle]
 a dry run that enables an account says that its Secret is somebody else's:
+  settings: {shipped: false}
   steps:
     - [write_secret, ann-1]
     - [create, ann, {expiresAt: '2030-01-01', passwordPolicy: GenerateOnce}]
@@ -568,6 +613,7 @@ a dry run that enables an account says that its Secret is somebody else's:
     - [rest, ann, '']
     - [settle]
 an account of another namespace stays in a group that is about to include it:
+  settings: {shipped: false}
   steps:
     - [create, green, {includeGroups: [red]}]
     - [create, red, {allowedNamespaces: ['*']}]
@@ -578,6 +624,7 @@ an account of another namespace stays in a group that is about to include it:
     - [adopt_elsewhere, bob, {groups: [green, red]}]
     - [settle]
 a deletion in dry-run waits if the account would join an including group:
+  settings: {shipped: false}
   steps:
     - [make_by_hand, cyd]
     - [write_secret, cyd-1]
@@ -590,7 +637,7 @@ a deletion in dry-run waits if the account would join an including group:
     - [delete, cyd, background]
     - [settle]
 a retained name outlasts its membership beside an inclusion:
-  settings: {namespaces: [team-b, team-a]}
+  settings: {shipped: false, namespaces: [team-b, team-a]}
   steps:
     - [make_by_hand, bob]
     - [create, green, {}]
@@ -604,6 +651,7 @@ a retained name outlasts its membership beside an inclusion:
     - [create, bob, {}]
     - [settle]
 exact members in a cycle take a user out of the including group too:
+  settings: {shipped: false}
   steps:
     - [create, red, {allowedNamespaces: ['*'], exactMembers: true, includeGroups: [green, blue]}]
     - [create, green, {includeGroups: [red]}]
@@ -617,6 +665,7 @@ exact members in a cycle take a user out of the including group too:
     - [delete, ann, background]
     - [settle]
 a Secret is renamed after the key has changed:
+  settings: {shipped: false}
   steps:
     - [create, bob, {passwordPolicy: GenerateOnce}]
     - [settle]
@@ -625,6 +674,7 @@ a Secret is renamed after the key has changed:
     - [edit, bob, {passwordSecretRef: {name: bob-2}}]
     - [settle]
 a first password outlasts a crash and a new key:
+  settings: {shipped: false}
   steps:
     - [create, blue, {}]
     - [settle]
@@ -633,6 +683,7 @@ a first password outlasts a crash and a new key:
     - [change_key]
     - [settle]
 lldap is restored to before a first password that waited for its Secret:
+  settings: {shipped: false}
   steps:
     - [write_secret, cyd-1]
     - [create, blue, {}]
@@ -644,6 +695,7 @@ lldap is restored to before a first password that waited for its Secret:
     - [restore_lldap]
     - [settle]
 a Secret is renamed after a new key and a crash:
+  settings: {shipped: false}
   steps:
     - [create, bob, {passwordPolicy: GenerateOnce}]
     - [settle]
@@ -652,6 +704,7 @@ a Secret is renamed after a new key and a crash:
     - [edit, bob, {passwordSecretRef: {name: bob-2}}]
     - [settle]
 an account that was once disabled waits for the password of its next object:
+  settings: {shipped: false}
   steps:
     - [write_secret, ann-1]
     - [create, ann, {expiresAt: '2030-01-01'}]
@@ -662,6 +715,7 @@ an account that was once disabled waits for the password of its next object:
     - [create, ann, {groups: [lldap_admin], passwordPolicy: Generate}]
     - [settle]
 a retained name takes over from a retained inclusion:
+  settings: {shipped: false}
   steps:
     - [create, red, {deletionPolicy: Retain, includeGroups: [green]}]
     - [create, green, {allowedNamespaces: [team-a]}]
@@ -672,6 +726,7 @@ a retained name takes over from a retained inclusion:
     - [delete, cyd, background]
     - [settle]
 an account that was once disabled waits for its password after a restore:
+  settings: {shipped: false}
   steps:
     - [write_secret, cyd-1]
     - [create, cyd, {disabled: true, passwordPolicy: Generate}]
@@ -683,7 +738,7 @@ an account that was once disabled waits for its password after a restore:
     - [restore, []]
     - [settle]
 a retained name takes over from a retained membership of a renamed group:
-  settings: {namespaces: [team-b, team-a]}
+  settings: {shipped: false, namespaces: [team-b, team-a]}
   steps:
     - [create, green, {deletionPolicy: Retain}]
     - [create, bob, {groups: [green]}]
@@ -695,6 +750,7 @@ a retained name takes over from a retained membership of a renamed group:
     - [delete_all, team-b, background]
     - [settle]
 a former name keeps a member when its membership goes:
+  settings: {shipped: false}
   steps:
     - [create, red, {}]
     - [create, bob, {groups: [red]}]
@@ -705,6 +761,7 @@ a former name keeps a member when its membership goes:
     - [delete, bob-red, background]
     - [settle]
 lldap is restored to before a first password, beside a group made by hand:
+  settings: {shipped: false}
   steps:
     - [make_by_hand, blue]
     - [write_secret, bob-1]
@@ -716,6 +773,7 @@ lldap is restored to before a first password, beside a group made by hand:
     - [restore_lldap]
     - [settle]
 a membership that may not join takes over from no name:
+  settings: {shipped: false}
   steps:
     - [create, blue, {}]
     - [create, cyd, {groups: [blue]}]
@@ -731,7 +789,7 @@ a membership that may not join takes over from no name:
     - [rest, cyd, paused]
     - [settle]
 of two groups of one name in the recycle bin, the one that was deleted last comes back:
-  settings: {recycle_bin: true}
+  settings: {shipped: false, recycle_bin: true}
   steps:
     - [create, green, {}]
     - [settle]
@@ -742,6 +800,7 @@ of two groups of one name in the recycle bin, the one that was deleted last come
     - [create, green, {}]
     - [settle]
 a membership that went without its finalizer is retained, also by a restore:
+  settings: {shipped: false}
   steps:
     - [create, red, {}]
     - [create, ann, {}]
@@ -752,7 +811,7 @@ a membership that went without its finalizer is retained, also by a restore:
     - [restore, []]
     - [settle]
 an older database has the first password from before a reset:
-  settings: {dates: none}
+  settings: {shipped: false, dates: none}
   steps:
     - [create, ann, {passwordPolicy: GenerateOnce}]
     - [settle]
@@ -762,7 +821,7 @@ an older database has the first password from before a reset:
     - [restore_lldap]
     - [settle]
 a person's password outlasts a late Secret and an upgrade of lldap:
-  settings: {dates: none}
+  settings: {shipped: false, dates: none}
   steps:
     - [create, ann, {passwordPolicy: InitialOnly}]
     - [settle]
@@ -772,7 +831,7 @@ a person's password outlasts a late Secret and an upgrade of lldap:
     - [upgrade_lldap]
     - [settle]
 entries go back into the recycle bin after a restore of lldap, and return without an attribute:
-  settings: {recycle_bin: true}
+  settings: {shipped: false, recycle_bin: true}
   steps:
     - [create, red, {attribute: '1'}]
     - [create, ann, {attribute: '2'}]
@@ -788,6 +847,7 @@ entries go back into the recycle bin after a restore of lldap, and return withou
     - [create, red, {}]
     - [settle]
 an account is created, and a crash and a restore come before it joins its groups:
+  settings: {shipped: false}
   steps:
     - [edit, lldap_strict_readonly, {allowedNamespaces: [team-a]}]
     - [create, cyd, {groups: [lldap_strict_readonly], passwordPolicy: Manage}]
@@ -795,6 +855,7 @@ an account is created, and a crash and a restore come before it joins its groups
     - [restore, []]
     - [settle]
 a paused group in a cycle of inclusions keeps nobody whom the cycle alone would keep:
+  settings: {shipped: false}
   steps:
     - [make_by_hand, cyd]
     - [create, green, {includeGroups: [red]}]
@@ -805,7 +866,7 @@ a paused group in a cycle of inclusions keeps nobody whom the cycle alone would 
     - [delete, cyd, background]
     - [settle]
 a protected account that expires leaves the group that includes its built-in group:
-  settings: {adoption: IfUnprivileged}
+  settings: {shipped: false, adoption: IfUnprivileged}
   steps:
     - [create, green, {includeGroups: [lldap_strict_readonly]}]
     - [create, cyd, {expiresAt: '2031-01-01'}]
@@ -815,6 +876,7 @@ a protected account that expires leaves the group that includes its built-in gro
     - [new_year]
     - [settle]
 a generated membership that was admitted outlasts its LldapUser for a moment:
+  settings: {shipped: false}
   steps:
     - [create, bob, {disabled: true, groups: [lldap_strict_readonly]}]
     - [settle]
@@ -823,7 +885,7 @@ a generated membership that was admitted outlasts its LldapUser for a moment:
     - [create, bob, {groups: [lldap_strict_readonly]}]
     - [settle]
 an edited Secret and a restore show no change of the password, with dates none:
-  settings: {dates: none}
+  settings: {shipped: false, dates: none}
   steps:
     - [create, ann, {passwordPolicy: GenerateOnce}]
     - [settle]
@@ -832,7 +894,7 @@ an edited Secret and a restore show no change of the password, with dates none:
     - [restore, []]
     - [settle]
 an edited Secret and a restore show no change of the password, with dates seconds:
-  settings: {dates: seconds}
+  settings: {shipped: false, dates: seconds}
   steps:
     - [create, ann, {passwordPolicy: GenerateOnce}]
     - [settle]
@@ -841,7 +903,7 @@ an edited Secret and a restore show no change of the password, with dates second
     - [restore, []]
     - [settle]
 an interrupted reset is given up if lldap has no dates:
-  settings: {dates: none}
+  settings: {shipped: false, dates: none}
   steps:
     - [make_by_hand, ann]
     - [create, ann, {passwordPolicy: GenerateOnce}]
@@ -850,6 +912,7 @@ an interrupted reset is given up if lldap has no dates:
     - [crash_at_write, 3]
     - [settle]
 a changed password is set back although a group has read the account before the poll:
+  settings: {shipped: false}
   steps:
     - [create, blue, {allowedNamespaces: ['*']}]
     - [create, ann, {groups: [blue, lldap_admin], passwordPolicy: Generate}]
@@ -859,7 +922,7 @@ a changed password is set back although a group has read the account before the 
     - [edit, blue, {includeGroups: [lldap_admin]}]
     - [settle]
 a generated Secret outlasts a new key, since no date shows the person's new password:
-  settings: {dates: none}
+  settings: {shipped: false, dates: none}
   steps:
     - [create, ann, {passwordPolicy: GenerateOnce}]
     - [settle]
@@ -867,7 +930,7 @@ a generated Secret outlasts a new key, since no date shows the person's new pass
     - [change_password, ann]
     - [settle]
 an expired account that is protected keeps a group of its spec that it was given in lldap:
-  settings: {adoption: IfUnprivileged}
+  settings: {shipped: false, adoption: IfUnprivileged}
   steps:
     - [create, blue, {}]
     - [create, cyd, {expiresAt: '2031-01-01', groups: [blue]}]
@@ -878,6 +941,7 @@ an expired account that is protected keeps a group of its spec that it was given
     - [add_by_hand, cyd, lldap_strict_readonly]
     - [settle]
 an account is enabled and retained in one step:
+  settings: {shipped: false}
   steps:
     - [create, bob, {deletionPolicy: Retain, disabled: true}]
     - [settle]
@@ -885,6 +949,7 @@ an account is enabled and retained in one step:
     - [delete, bob, background]
     - [settle]
 an admin without a password is disabled and enabled, and then gets a first password:
+  settings: {shipped: false}
   steps:
     - [create, ann, {groups: [lldap_admin]}]
     - [settle]
@@ -894,6 +959,7 @@ an admin without a password is disabled and enabled, and then gets a first passw
     - [edit, ann, {disabled: null, passwordPolicy: InitialOnly}]
     - [settle]
 an account that waited for its password joins the including group when its object goes:
+  settings: {shipped: false}
   steps:
     - [make_by_hand, ann]
     - [create, red, {}]
@@ -905,6 +971,7 @@ an account that waited for its password joins the including group when its objec
     - [delete, ann, background]
     - [settle]
 a membership is written while its adopted user gives the group back:
+  settings: {shipped: false}
   steps:
     - [make_by_hand, cyd]
     - [create, green, {allowedNamespaces: [team-a]}]
@@ -917,6 +984,7 @@ a membership is written while its adopted user gives the group back:
     - [delete, cyd-green, background]
     - [settle]
 a retained account leaves the included group that kept it in an exact group:
+  settings: {shipped: false}
   steps:
     - [create, green, {allowedNamespaces: [team-a], exactMembers: true, includeGroups: [red]}]
     - [create, red, {}]
@@ -927,7 +995,7 @@ a retained account leaves the included group that kept it in an exact group:
     - [hand_over, red]
     - [settle]
 the dry run of a group in the recycle bin uses the name that it gets back:
-  settings: {recycle_bin: true}
+  settings: {shipped: false, recycle_bin: true}
   steps:
     - [create, red, {allowedNamespaces: [team-a], includeGroups: [blue]}]
     - [create, blue, {}]
@@ -941,7 +1009,7 @@ the dry run of a group in the recycle bin uses the name that it gets back:
     - [rest, blue, '']
     - [settle]
 without dates, a first password that a dry run saw fail is given up hours later:
-  settings: {dates: none}
+  settings: {shipped: false, dates: none}
   steps:
     - [write_secret, cyd-1]
     - [create, red, {exactMembers: true}]
@@ -951,6 +1019,7 @@ without dates, a first password that a dry run saw fail is given up hours later:
     - [rest, cyd, '']
     - [settle]
 the key and the password change while the account has no object:
+  settings: {shipped: false}
   steps:
     - [create, cyd, {deletionPolicy: Retain, passwordPolicy: Generate}]
     - [settle]
@@ -961,6 +1030,7 @@ the key and the password change while the account has no object:
     - [change_password, cyd]
     - [settle]
 a name that admission denies after a restore leaves the member only included:
+  settings: {shipped: false}
   steps:
     - [create, red, {includeGroups: [green]}]
     - [create, green, {}]
@@ -973,7 +1043,7 @@ a name that admission denies after a restore leaves the member only included:
     - [edit, bob, {groups: [red]}]
     - [settle]
 the dry run of a protected account names the groups that it leaves:
-  settings: {adoption: IfUnprivileged, namespaces: [team-b, team-a]}
+  settings: {shipped: false, adoption: IfUnprivileged, namespaces: [team-b, team-a]}
   steps:
     - [create, blue, {allowedNamespaces: ['*']}]
     - [create, bob, {groups: [blue]}]
@@ -985,7 +1055,7 @@ the dry run of a protected account names the groups that it leaves:
     - [rest, bob, '']
     - [settle]
 a membership is written together with the inclusion of its group:
-  settings: {namespaces: [team-b, team-a]}
+  settings: {shipped: false, namespaces: [team-b, team-a]}
   steps:
     - [make_by_hand, bob]
     - [create, blue, {allowedNamespaces: [team-b], includeGroups: [green, red]}]
@@ -997,7 +1067,7 @@ a membership is written together with the inclusion of its group:
     - [edit, blue, {includeGroups: [red]}]
     - [settle]
 an account that waited for its password joins through a group that is being deleted:
-  settings: {deletion_delay: 30}
+  settings: {shipped: false, deletion_delay: 30}
   steps:
     - [make_by_hand, red]
     - [make_by_hand, cyd]
@@ -1010,7 +1080,7 @@ an account that waited for its password joins through a group that is being dele
     - [delete_all, team-a, background]
     - [settle]
 a retained admin waits for the paused object of its built-in group:
-  settings: {adoption: IfUnprivileged}
+  settings: {shipped: false, adoption: IfUnprivileged}
   steps:
     - [create, blue, {}]
     - [create, cyd, {deletionPolicy: Retain, groups: [blue]}]
@@ -1021,7 +1091,7 @@ a retained admin waits for the paused object of its built-in group:
     - [delete, cyd, background]
     - [settle]
 a lock-out without dates is not known after an upgrade of lldap:
-  settings: {dates: none}
+  settings: {shipped: false, dates: none}
   steps:
     - [create, cyd, {deletionPolicy: Retain}]
     - [settle]
@@ -1034,7 +1104,7 @@ a lock-out without dates is not known after an upgrade of lldap:
     - [edit, cyd, {passwordPolicy: GenerateOnce}]
     - [settle]
 without dates, an account that the operator gave no password returns like a new one:
-  settings: {dates: none, recycle_bin: true}
+  settings: {shipped: false, dates: none, recycle_bin: true}
   steps:
     - [create, cyd, {}]
     - [settle]
@@ -1044,6 +1114,7 @@ without dates, an account that the operator gave no password returns like a new 
     - [create, green, {allowedNamespaces: ['*']}]
     - [settle]
 an inclusion keeps an account that waits for its password in an exact group:
+  settings: {shipped: false}
   steps:
     - [make_by_hand, bob]
     - [write_secret, bob-1]
@@ -1055,6 +1126,7 @@ an inclusion keeps an account that waits for its password in an exact group:
     - [add_by_hand, bob, green]
     - [settle]
 a withdrawn reset leaves a first password due:
+  settings: {shipped: false}
   steps:
     - [create, red, {}]
     - [create, bob, {}]
@@ -1065,6 +1137,7 @@ a withdrawn reset leaves a first password due:
     - [withdraw_reset, bob]
     - [settle]
 a name that admission denies after a restore leaves a member by hand alone:
+  settings: {shipped: false}
   steps:
     - [create, red, {}]
     - [create, ann, {disabled: true, groups: [red]}]
@@ -1077,7 +1150,7 @@ a name that admission denies after a restore leaves a member by hand alone:
     - [edit, ann, {groups: []}]
     - [settle]
 a second cluster does not put back a record that the first has erased:
-  settings: {dates: none}
+  settings: {shipped: false, dates: none}
   steps:
     - [write_secret, cyd-1]
     - [create, cyd, {groups: [lldap_strict_readonly], passwordPolicy: Manage}]
@@ -1091,6 +1164,7 @@ a second cluster does not put back a record that the first has erased:
     - [add_by_hand, cyd, lldap_strict_readonly]
     - [settle]
 a member that an exact group keeps through a cycle is included in turn:
+  settings: {shipped: false}
   steps:
     - [create, green, {includeGroups: [red]}]
     - [create, red, {exactMembers: true, includeGroups: [green]}]
@@ -1102,7 +1176,7 @@ a member that an exact group keeps through a cycle is included in turn:
     - [create, ann, {}]
     - [settle]
 a group in the recycle bin remembers an account that is retained in the same step:
-  settings: {namespaces: [team-b, team-a], recycle_bin: true}
+  settings: {shipped: false, namespaces: [team-b, team-a], recycle_bin: true}
   steps:
     - [create, red, {}]
     - [create, ann, {deletionPolicy: Retain, groups: [red]}]
@@ -1112,6 +1186,7 @@ a group in the recycle bin remembers an account that is retained in the same ste
     - [create, red, {}]
     - [settle]
 a group that was kept for a name is left once admission has answered:
+  settings: {shipped: false}
   steps:
     - [write_secret, ann-1]
     - [create, blue, {allowedNamespaces: ['*'], includeGroups: [green]}]
@@ -1123,7 +1198,7 @@ a group that was kept for a name is left once admission has answered:
     - [create, ann, {groups: [green], passwordPolicy: Generate}]
     - [settle]
 without dates, a first password that a dry run saw fail lapses:
-  settings: {dates: none}
+  settings: {shipped: false, dates: none}
   steps:
     - [create, bob, {passwordPolicy: InitialOnly}]
     - [rest, bob, dry-run]
@@ -1131,7 +1206,7 @@ without dates, a first password that a dry run saw fail lapses:
     - [rest, bob, '']
     - [settle]
 a status goes back to the one that the cache still has:
-  settings: {namespaces: [team-b, team-a]}
+  settings: {shipped: false, namespaces: [team-b, team-a]}
   steps:
     - [create, red, {allowedNamespaces: ['*'], includeGroups: [blue]}]
     - [create, blue, {}]
@@ -1142,6 +1217,7 @@ a status goes back to the one that the cache still has:
     - [edit, blue, {allowedNamespaces: []}]
     - [settle]
 an expired membership leaves an account without an object in an exact group:
+  settings: {shipped: false}
   steps:
     - [create, green, {allowedNamespaces: ['*'], exactMembers: true}]
     - [create, cyd, {groups: [green]}]
@@ -1153,6 +1229,7 @@ an expired membership leaves an account without an object in an exact group:
     - [new_year]
     - [settle]
 a user is paused between leaving one group and naming another:
+  settings: {shipped: false}
   steps:
     - [create, green, {allowedNamespaces: ['*'], includeGroups: [blue]}]
     - [create, blue, {}]
@@ -1163,7 +1240,7 @@ a user is paused between leaving one group and naming another:
     - [rest, cyd, paused]
     - [settle]
 an exact group keeps a disabled, protected account that spec.groups names:
-  settings: {adoption: IfUnprivileged, namespaces: [team-b, team-a]}
+  settings: {shipped: false, adoption: IfUnprivileged, namespaces: [team-b, team-a]}
   steps:
     - [create, green, {exactMembers: true}]
     - [create, ann, {disabled: true, groups: [green]}]
@@ -1172,7 +1249,7 @@ an exact group keeps a disabled, protected account that spec.groups names:
     - [add_by_hand, ann, lldap_admin]
     - [settle]
 a group in the recycle bin remembers a retained member whose record was erased:
-  settings: {recycle_bin: true}
+  settings: {shipped: false, recycle_bin: true}
   steps:
     - [create, red, {}]
     - [create, bob, {}]
@@ -1188,6 +1265,7 @@ a group in the recycle bin remembers a retained member whose record was erased:
     - [create, red, {}]
     - [settle]
 a refused membership does not take over an inclusion while the objects are restored:
+  settings: {shipped: false}
   steps:
     - [create, red, {allowedNamespaces: ['*']}]
     - [create, green, {includeGroups: [red]}]
@@ -1198,7 +1276,7 @@ a refused membership does not take over an inclusion while the objects are resto
     - [create, cyd-green, {}]
     - [settle]
 an account that is enabled while lldap gains dates may have a password:
-  settings: {dates: none}
+  settings: {shipped: false, dates: none}
   steps:
     - [create, ann, {disabled: true, passwordPolicy: InitialOnly}]
     - [settle]
@@ -1206,6 +1284,7 @@ an account that is enabled while lldap gains dates may have a password:
     - [upgrade_lldap]
     - [settle]
 an older database without a password is not taken for a rollback:
+  settings: {shipped: false}
   steps:
     - [create, ann, {passwordPolicy: InitialOnly}]
     - [settle]
@@ -1215,6 +1294,7 @@ an older database without a password is not taken for a rollback:
     - [restore_lldap]
     - [settle]
 a lock-out is withdrawn after it has taken the groups:
+  settings: {shipped: false}
   steps:
     - [create, blue, {}]
     - [create, cyd, {deletionPolicy: Retain, groups: [blue]}]
@@ -1226,7 +1306,7 @@ a lock-out is withdrawn after it has taken the groups:
     - [edit, cyd, {disabled: null}]
     - [settle]
 a reverted LldapUser is a new object that has to set the password:
-  settings: {deletion_delay: 30, recycle_bin: true}
+  settings: {shipped: false, deletion_delay: 30, recycle_bin: true}
   steps:
     - [write_secret, ann-1]
     - [create, blue, {}]
@@ -1236,6 +1316,7 @@ a reverted LldapUser is a new object that has to set the password:
     - [edit, blue, {allowedNamespaces: ['*']}]
     - [settle]
 a dry run lets a retained user go while lldap is down:
+  settings: {shipped: false}
   steps:
     - [create, bob, {deletionPolicy: Retain}]
     - [settle]
@@ -1246,6 +1327,7 @@ a dry run lets a retained user go while lldap is down:
     - [rest, bob, '']
     - [settle]
 a retained user goes before its name counts, and is only included:
+  settings: {shipped: false}
   steps:
     - [create, red, {includeGroups: [blue]}]
     - [create, blue, {allowedNamespaces: ['*'], includeGroups: [red]}]
@@ -1258,6 +1340,7 @@ a retained user goes before its name counts, and is only included:
     - [edit, blue, {exactMembers: true}]
     - [settle]
 a retained user goes before its name counts, and stays a member by hand:
+  settings: {shipped: false}
   steps:
     - [create, red, {}]
     - [create, cyd, {deletionPolicy: Retain, groups: [red]}]
@@ -1271,7 +1354,7 @@ a retained user goes before its name counts, and stays a member by hand:
     - [create, cyd, {}]
     - [settle]
 the recycle bin locks an account out again after an upgrade of lldap:
-  settings: {dates: none, recycle_bin: true}
+  settings: {shipped: false, dates: none, recycle_bin: true}
   steps:
     - [create, ann, {}]
     - [settle]
@@ -1282,6 +1365,7 @@ the recycle bin locks an account out again after an upgrade of lldap:
     - [create, ann, {passwordPolicy: InitialOnly}]
     - [settle]
 an adopted account keeps the group of a membership that is retained with it:
+  settings: {shipped: false}
   steps:
     - [make_by_hand, cyd]
     - [create, green, {allowedNamespaces: [team-a]}]
@@ -1293,6 +1377,7 @@ an adopted account keeps the group of a membership that is retained with it:
     - [create, cyd, {}]
     - [settle]
 an adopted account keeps the group of a membership that was retained before:
+  settings: {shipped: false}
   steps:
     - [make_by_hand, cyd]
     - [create, green, {allowedNamespaces: [team-a]}]
@@ -1304,6 +1389,7 @@ an adopted account keeps the group of a membership that was retained before:
     - [delete_all, team-a, background]
     - [settle]
 an adopted account and its retained membership go with their namespace:
+  settings: {shipped: false}
   steps:
     - [make_by_hand, cyd]
     - [create, green, {allowedNamespaces: [team-a]}]
@@ -1316,7 +1402,7 @@ an adopted account and its retained membership go with their namespace:
     - [create, cyd, {}]
     - [settle]
 a group in the recycle bin remembers a retained name that took over from a membership:
-  settings: {recycle_bin: true}
+  settings: {shipped: false, recycle_bin: true}
   steps:
     - [create, red, {}]
     - [create, bob, {deletionPolicy: Retain, groups: [red]}]
@@ -1327,7 +1413,7 @@ a group in the recycle bin remembers a retained name that took over from a membe
     - [create, red, {}]
     - [settle]
 a protected account joins an including group when its disabled object is gone:
-  settings: {adoption: IfUnprivileged, namespaces: [team-b, team-a]}
+  settings: {shipped: false, adoption: IfUnprivileged, namespaces: [team-b, team-a]}
   steps:
     - [create, blue, {allowedNamespaces: ['*'], includeGroups: [lldap_admin]}]
     - [create, bob, {deletionPolicy: Retain}]
@@ -1339,7 +1425,7 @@ a protected account joins an including group when its disabled object is gone:
     - [stop_operator]
     - [settle]
 a protected account joins an including group when its disabled object is in dry-run:
-  settings: {adoption: IfUnprivileged, namespaces: [team-b, team-a]}
+  settings: {shipped: false, adoption: IfUnprivileged, namespaces: [team-b, team-a]}
   steps:
     - [create, blue, {allowedNamespaces: ['*'], includeGroups: [lldap_admin]}]
     - [create, bob, {}]
@@ -1352,7 +1438,7 @@ a protected account joins an including group when its disabled object is in dry-
     - [delete, bob, background]
     - [settle]
 a protected account stays in an including group while its disabled object goes:
-  settings: {adoption: IfUnprivileged, namespaces: [team-b, team-a]}
+  settings: {shipped: false, adoption: IfUnprivileged, namespaces: [team-b, team-a]}
   steps:
     - [create, blue, {allowedNamespaces: ['*'], includeGroups: [lldap_admin]}]
     - [create, bob, {deletionPolicy: Retain}]
@@ -1367,7 +1453,7 @@ a protected account stays in an including group while its disabled object goes:
     - [settle]
 a protected account leaves an including group while its disabled object waits:
   fails: The operator applies the last spec as if the object were already gone.
-  settings: {adoption: IfUnprivileged, namespaces: [team-b, team-a]}
+  settings: {shipped: false, adoption: IfUnprivileged, namespaces: [team-b, team-a]}
   steps:
     - [create, blue, {allowedNamespaces: ['*'], includeGroups: [lldap_admin]}]
     - [create, bob, {}]
@@ -1381,7 +1467,7 @@ a protected account leaves an including group while its disabled object waits:
     - [rest, bob, '']
     - [settle]
 an account that is handed over is protected while its built-in group rests:
-  settings: {adoption: IfUnprivileged}
+  settings: {shipped: false, adoption: IfUnprivileged}
   steps:
     - [create, bob, {groups: [lldap_strict_readonly], passwordPolicy: Generate}]
     - [rest, lldap_strict_readonly, dry-run]
@@ -1391,6 +1477,7 @@ an account that is handed over is protected while its built-in group rests:
     - [rest, lldap_strict_readonly, '']
     - [settle]
 a name is removed while an included group of another namespace is retained:
+  settings: {shipped: false}
   steps:
     - [create, blue, {allowedNamespaces: ['*'], deletionPolicy: Retain}]
     - [create, red, {includeGroups: [blue]}]
@@ -1401,6 +1488,7 @@ a name is removed while an included group of another namespace is retained:
     - [delete, blue, background]
     - [settle]
 a Secret is renamed after a crash that followed its password:
+  settings: {shipped: false}
   steps:
     - [create, red, {}]
     - [create, cyd, {groups: [blue], passwordPolicy: GenerateOnce}]
@@ -1411,6 +1499,7 @@ a Secret is renamed after a crash that followed its password:
     - [edit, cyd, {passwordSecretRef: {name: cyd-2}}]
     - [settle]
 a group includes an account before its new object has taken it:
+  settings: {shipped: false}
   steps:
     - [create, bob, {deletionPolicy: Retain}]
     - [settle]
@@ -1422,6 +1511,7 @@ a group includes an account before its new object has taken it:
     - [create, bob, {passwordPolicy: Manage}]
     - [settle]
 the dry run of a user follows the deletion of a group that it names:
+  settings: {shipped: false}
   steps:
     - [create, blue, {deletionPolicy: Retain}]
     - [create, green, {includeGroups: [blue, lldap_strict_readonly]}]
@@ -1438,6 +1528,7 @@ the dry run of a user follows the deletion of a group that it names:
     - [rest, cyd, '']
     - [settle]
 a deletion in dry-run ends once an exact group has done its work:
+  settings: {shipped: false}
   steps:
     - [create, green, {exactMembers: true}]
     - [create, ann, {deletionPolicy: Retain, expiresAt: '2030-01-01'}]
@@ -1447,6 +1538,7 @@ a deletion in dry-run ends once an exact group has done its work:
     - [delete, ann, background]
     - [settle]
 an inclusion by a former name outlasts a restore beside a name:
+  settings: {shipped: false}
   steps:
     - [create, green, {allowedNamespaces: ['*'], includeGroups: [blue]}]
     - [create, blue, {}]
@@ -1460,7 +1552,7 @@ an inclusion by a former name outlasts a restore beside a name:
     - [create, cyd, {groups: [blue]}]
     - [settle]
 a protected account keeps a group by hand that is named while it is disabled:
-  settings: {adoption: IfUnprivileged, namespaces: [team-b, team-a]}
+  settings: {shipped: false, adoption: IfUnprivileged, namespaces: [team-b, team-a]}
   steps:
     - [create, green, {}]
     - [create, bob, {}]
@@ -1471,6 +1563,7 @@ a protected account keeps a group by hand that is named while it is disabled:
     - [edit, bob, {groups: [green]}]
     - [settle]
 an adopted account keeps the group that it had before its name and its membership:
+  settings: {shipped: false}
   steps:
     - [make_by_hand, green]
     - [make_by_hand, bob]
@@ -1482,6 +1575,7 @@ an adopted account keeps the group that it had before its name and its membershi
     - [delete_all, lldap-system, background]
     - [settle]
 a retained user in dry-run waits until its name has taken a membership over:
+  settings: {shipped: false}
   steps:
     - [create, green, {}]
     - [create, bob, {deletionPolicy: Retain, groups: [green]}]
@@ -1495,6 +1589,7 @@ a retained user in dry-run waits until its name has taken a membership over:
     - [delete, bob-green, background]
     - [settle]
 an inclusion moves to a group of another namespace that is retained:
+  settings: {shipped: false}
   steps:
     - [create, green, {includeGroups: [lldap_admin]}]
     - [create, blue, {allowedNamespaces: [lldap-system], deletionPolicy: Retain}]
@@ -1504,7 +1599,7 @@ an inclusion moves to a group of another namespace that is retained:
     - [delete, blue, background]
     - [settle]
 an including group hears of a renaming that had to wait:
-  settings: {deletion_delay: 30, namespaces: [team-b, team-a]}
+  settings: {shipped: false, deletion_delay: 30, namespaces: [team-b, team-a]}
   steps:
     - [create, blue, {allowedNamespaces: [team-b], includeGroups: [red]}]
     - [create, red, {}]
@@ -1514,6 +1609,7 @@ an including group hears of a renaming that had to wait:
     - [delete, red, background]
     - [settle]
 a name ends before the new object of its group includes the user:
+  settings: {shipped: false}
   steps:
     - [create, blue, {allowedNamespaces: [lldap-system]}]
     - [create, green, {}]
@@ -1527,6 +1623,7 @@ a name ends before the new object of its group includes the user:
     - [edit, ann, {groups: [red]}]
     - [settle]
 a record from an older database is put back when somebody erases it:
+  settings: {shipped: false}
   steps:
     - [create, green, {allowedNamespaces: [team-a], includeGroups: [blue]}]
     - [create, blue, {}]
@@ -1540,7 +1637,7 @@ a record from an older database is put back when somebody erases it:
     - [erase_grants, cyd]
     - [settle]
 an account that was disabled without dates waits for its password after an upgrade:
-  settings: {dates: none}
+  settings: {shipped: false, dates: none}
   steps:
     - [create, green, {}]
     - [create, ann, {disabled: true}]
@@ -1551,7 +1648,7 @@ an account that was disabled without dates waits for its password after an upgra
     - [edit, ann, {groups: [green]}]
     - [settle]
 a membership's status says that it gave the group once record and memory are lost:
-  settings: {adoption: IfUnprivileged, namespaces: [team-b, team-a]}
+  settings: {shipped: false, adoption: IfUnprivileged, namespaces: [team-b, team-a]}
   steps:
     - [create, red, {deletionPolicy: Retain}]
     - [create, bob, {groups: [red, blue], passwordPolicy: GenerateOnce}]
@@ -1563,6 +1660,7 @@ a membership's status says that it gave the group once record and memory are los
     - [crash_at_write, 2]
     - [settle]
 an exact group removes a retained account whose new object is paused:
+  settings: {shipped: false}
   steps:
     - [create, green, {allowedNamespaces: ['*']}]
     - [create, cyd, {groups: [green]}]
@@ -1575,7 +1673,7 @@ an exact group removes a retained account whose new object is paused:
     - [edit, green, {exactMembers: true}]
     - [settle]
 a reset that the policy ignores stays ignored for a protected account:
-  settings: {adoption: IfUnprivileged}
+  settings: {shipped: false, adoption: IfUnprivileged}
   steps:
     - [make_by_hand, cyd]
     - [create, cyd, {}]
@@ -1587,7 +1685,7 @@ a reset that the policy ignores stays ignored for a protected account:
     - [edit, cyd, {passwordPolicy: GenerateOnce}]
     - [settle]
 a name keeps a group that included the account before its object came:
-  settings: {deletion_delay: 30}
+  settings: {shipped: false, deletion_delay: 30}
   steps:
     - [write_secret, bob-1]
     - [create, green, {}]
@@ -1603,7 +1701,7 @@ a name keeps a group that included the account before its object came:
     - [edit, blue, {includeGroups: [green]}]
     - [settle]
 an account from the recycle bin is enabled before a crash and a pause:
-  settings: {dates: none, recycle_bin: true}
+  settings: {shipped: false, dates: none, recycle_bin: true}
   steps:
     - [create, red, {allowedNamespaces: ['*']}]
     - [create, cyd, {}]
@@ -1617,7 +1715,7 @@ an account from the recycle bin is enabled before a crash and a pause:
     - [create, cyd-red, {}]
     - [settle]
 an older database takes a group out of the recycle bin, and a crash forgets that:
-  settings: {recycle_bin: true}
+  settings: {shipped: false, recycle_bin: true}
   steps:
     - [create, green, {attribute: '1'}]
     - [settle]
@@ -1630,7 +1728,7 @@ an older database takes a group out of the recycle bin, and a crash forgets that
     - [create, green, {}]
     - [settle]
 a deletion in dry-run ends before its built-in group is paused:
-  settings: {adoption: IfUnprivileged}
+  settings: {shipped: false, adoption: IfUnprivileged}
   steps:
     - [create, cyd, {deletionPolicy: Retain, disabled: true}]
     - [settle]
@@ -1641,6 +1739,7 @@ a deletion in dry-run ends before its built-in group is paused:
     - [rest, lldap_admin, paused]
     - [settle]
 an adopted account gives back only what a membership gave, though its record was erased:
+  settings: {shipped: false}
   steps:
     - [make_by_hand, ann]
     - [create, red, {}]
@@ -1662,6 +1761,7 @@ an adopted account gives back only what a membership gave, though its record was
     - [delete, ann, background]
     - [settle]
 access names a membership in dry-run whose record was erased:
+  settings: {shipped: false}
   steps:
     - [create, ann, {}]
     - [create, ann-lldap_admin, {}]
@@ -1671,6 +1771,7 @@ access names a membership in dry-run whose record was erased:
     - [rest, ann, paused]
     - [settle]
 a retained user's dry run names the exact group that removes it:
+  settings: {shipped: false}
   steps:
     - [create, red, {exactMembers: true}]
     - [create, ann, {deletionPolicy: Retain, groups: [red, lldap_admin]}]
@@ -1682,6 +1783,7 @@ a retained user's dry run names the exact group that removes it:
     - [rest, ann, '']
     - [settle]
 a deletion in dry-run waits if an exact group would remove the retained user:
+  settings: {shipped: false}
   steps:
     - [create, red, {exactMembers: true}]
     - [create, ann, {deletionPolicy: Retain, groups: [red]}]
@@ -1692,6 +1794,7 @@ a deletion in dry-run waits if an exact group would remove the retained user:
     - [rest, ann, '']
     - [settle]
 a deletion in dry-run waits if an exact group would remove the retained member:
+  settings: {shipped: false}
   steps:
     - [create, red, {exactMembers: true}]
     - [create, ann, {}]
@@ -1703,6 +1806,7 @@ a deletion in dry-run waits if an exact group would remove the retained member:
     - [rest, ann-red, '']
     - [settle]
 a deletion in dry-run waits while an exact group needs the included group's object:
+  settings: {shipped: false}
   steps:
     - [create, red, {deletionPolicy: Retain}]
     - [create, green, {}]
@@ -1718,6 +1822,7 @@ a deletion in dry-run waits while an exact group needs the included group's obje
     - [rest, red, '']
     - [settle]
 a deletion in dry-run waits if the included exact group is about to lose the member:
+  settings: {shipped: false}
   steps:
     - [create, red, {allowedNamespaces: ['*'], includeGroups: [blue]}]
     - [create, blue, {}]
@@ -1732,6 +1837,7 @@ a deletion in dry-run waits if the included exact group is about to lose the mem
     - [delete, cyd-red, background]
     - [settle]
 a user hears of a deleted group though its written membership was unready:
+  settings: {shipped: false}
   steps:
     - [create, green, {}]
     - [create, blue, {allowedNamespaces: ['*']}]
@@ -1745,6 +1851,7 @@ a user hears of a deleted group though its written membership was unready:
     - [rest, blue, '']
     - [settle]
 two exact groups in a cycle do not keep each other's members:
+  settings: {shipped: false}
   steps:
     - [create, red, {allowedNamespaces: ['*'], includeGroups: [blue, green]}]
     - [create, green, {deletionPolicy: Retain, includeGroups: [red]}]
@@ -1762,6 +1869,7 @@ two exact groups in a cycle do not keep each other's members:
     - [rest, green, '']
     - [settle]
 a deletion in dry-run may go before the deletion of an included group:
+  settings: {shipped: false}
   steps:
     - [create, red, {}]
     - [create, green, {includeGroups: [red]}]
@@ -1773,6 +1881,7 @@ a deletion in dry-run may go before the deletion of an included group:
     - [delete, ann, background]
     - [settle]
 an including group in dry-run may go before its included group:
+  settings: {shipped: false}
   steps:
     - [create, green, {allowedNamespaces: ['*'], deletionPolicy: Retain, includeGroups: [blue]}]
     - [create, blue, {}]
@@ -1783,6 +1892,7 @@ an including group in dry-run may go before its included group:
     - [delete, green, background]
     - [settle]
 a deletion in dry-run waits while its group alone keeps a member in an exact group:
+  settings: {shipped: false}
   steps:
     - [create, green, {allowedNamespaces: ['*'], deletionPolicy: Retain, includeGroups: [blue]}]
     - [create, blue, {allowedNamespaces: ['*'], includeGroups: [green]}]
@@ -1795,6 +1905,7 @@ a deletion in dry-run waits while its group alone keeps a member in an exact gro
     - [edit, blue, {exactMembers: true}]
     - [settle]
 a former name spares nobody who is added to an exact group later:
+  settings: {shipped: false}
   steps:
     - [create, red, {exactMembers: true}]
     - [create, ann, {}]
@@ -1807,6 +1918,7 @@ a former name spares nobody who is added to an exact group later:
     - [add_by_hand, ann, red]
     - [settle]
 renaming an exact group keeps a member that a membership only spares:
+  settings: {shipped: false}
   steps:
     - [create, red, {exactMembers: true}]
     - [make_by_hand, ann]
@@ -1822,7 +1934,7 @@ renaming an exact group keeps a member that a membership only spares:
     - [delete, ann-red, background]
     - [settle]
 a user hears of a renaming that comes late:
-  settings: {deletion_delay: 30}
+  settings: {shipped: false, deletion_delay: 30}
   steps:
     - [create, red, {}]
     - [create, ann, {groups: [red]}]
@@ -1832,7 +1944,7 @@ a user hears of a renaming that comes late:
     - [delete, red, background]
     - [settle]
 a built-in group's dry run names the disabled member that it stops protecting:
-  settings: {adoption: IfUnprivileged}
+  settings: {shipped: false, adoption: IfUnprivileged}
   steps:
     - [create, cyd, {disabled: true}]
     - [edit, lldap_strict_readonly, {allowedNamespaces: [team-a]}]
@@ -1843,7 +1955,7 @@ a built-in group's dry run names the disabled member that it stops protecting:
     - [rest, lldap_strict_readonly, '']
     - [settle]
 the name of a user that has gone takes no inclusion over:
-  settings: {namespaces: [team-b, team-a]}
+  settings: {shipped: false, namespaces: [team-b, team-a]}
   steps:
     - [create, blue, {}]
     - [create, green, {allowedNamespaces: ['*'], deletionPolicy: Retain, includeGroups: [blue]}]
@@ -1859,6 +1971,7 @@ the name of a user that has gone takes no inclusion over:
     - [delete_all, team-b, background]
     - [settle]
 a membership that never was Ready expires though its record was erased:
+  settings: {shipped: false}
   steps:
     - [make_by_hand, green]
     - [create, green, {}]
@@ -1873,6 +1986,7 @@ a membership that never was Ready expires though its record was erased:
     - [new_year]
     - [settle]
 an account without a password is like a new one after half a lock-out:
+  settings: {shipped: false}
   steps:
     - [create, blue, {}]
     - [create, cyd, {groups: [blue]}]
@@ -1885,7 +1999,7 @@ an account without a password is like a new one after half a lock-out:
     - [create, cyd, {groups: [blue], passwordPolicy: Generate}]
     - [settle]
 a restart trusts no proof from before a pause:
-  settings: {dates: none}
+  settings: {shipped: false, dates: none}
   steps:
     - [create, cyd, {passwordPolicy: Generate}]
     - [settle]
@@ -1896,7 +2010,7 @@ a restart trusts no proof from before a pause:
     - [rest, cyd, '']
     - [settle]
 a restart trusts no proof from before a dry run:
-  settings: {dates: none}
+  settings: {shipped: false, dates: none}
   steps:
     - [create, cyd, {passwordPolicy: GenerateOnce}]
     - [settle]
@@ -1908,7 +2022,7 @@ a restart trusts no proof from before a dry run:
     - [rest, cyd, '']
     - [settle]
 without dates nobody knows of a password from before a lock-out:
-  settings: {dates: none, recycle_bin: true}
+  settings: {shipped: false, dates: none, recycle_bin: true}
   steps:
     - [create, blue, {}]
     - [create, cyd, {}]
@@ -1919,6 +2033,7 @@ without dates nobody knows of a password from before a lock-out:
     - [create, cyd, {groups: [blue], passwordPolicy: Manage}]
     - [settle]
 an expired membership may come after its user has gone:
+  settings: {shipped: false}
   steps:
     - [make_by_hand, bob]
     - [create, blue, {}]
@@ -1933,6 +2048,7 @@ an expired membership may come after its user has gone:
     - [create, bob-blue, {expiresAt: '2030-01-01'}]
     - [settle]
 the dry run of a restored object knows that its account was adopted:
+  settings: {shipped: false}
   steps:
     - [make_by_hand, ann]
     - [create, green, {}]
@@ -1945,7 +2061,7 @@ the dry run of a restored object knows that its account was adopted:
     - [rest, ann, '']
     - [settle]
 a lock-out in the recycle bin is repeated after an upgrade of lldap:
-  settings: {dates: none, recycle_bin: true}
+  settings: {shipped: false, dates: none, recycle_bin: true}
   steps:
     - [create, ann, {}]
     - [settle]
@@ -1958,6 +2074,7 @@ a lock-out in the recycle bin is repeated after an upgrade of lldap:
     - [edit, ann, {passwordPolicy: InitialOnly}]
     - [settle]
 the dry run of a deletion that enables an account names its new password:
+  settings: {shipped: false}
   steps:
     - [create, bob, {deletionPolicy: Retain, passwordPolicy: Generate}]
     - [edit, bob, {disabled: true}]
@@ -1969,7 +2086,7 @@ the dry run of a deletion that enables an account names its new password:
     - [rest, bob, '']
     - [settle]
 a member stays while the included group waits for its restored object:
-  settings: {namespaces: [team-b, team-a]}
+  settings: {shipped: false, namespaces: [team-b, team-a]}
   steps:
     - [create, blue, {allowedNamespaces: [team-b], includeGroups: [green]}]
     - [create, green, {}]
@@ -1985,7 +2102,7 @@ a member stays while the included group waits for its restored object:
     - [edit, blue, {allowedNamespaces: []}]
     - [settle]
 a status in dry-run does not bring a revoked reason back:
-  settings: {namespaces: [team-b, team-a]}
+  settings: {shipped: false, namespaces: [team-b, team-a]}
   steps:
     - [write_secret, ann-1]
     - [create, ann, {groups: [lldap_admin], passwordPolicy: InitialOnly}]
@@ -1997,6 +2114,7 @@ a status in dry-run does not bring a revoked reason back:
     - [add_by_hand, ann, lldap_admin]
     - [settle]
 an older database with a lock-out leads to a new generated password:
+  settings: {shipped: false}
   steps:
     - [create, ann, {deletionPolicy: Retain}]
     - [settle]
@@ -2009,6 +2127,7 @@ an older database with a lock-out leads to a new generated password:
     - [restore_lldap]
     - [settle]
 a group that goes in dry-run lets no expired membership act:
+  settings: {shipped: false}
   steps:
     - [create, red, {allowedNamespaces: [team-a], deletionPolicy: Retain}]
     - [create, cyd, {}]
@@ -2019,7 +2138,7 @@ a group that goes in dry-run lets no expired membership act:
     - [delete, red, background]
     - [settle]
 the dry run of a restore calls an including group by its name:
-  settings: {recycle_bin: true}
+  settings: {shipped: false, recycle_bin: true}
   steps:
     - [create, red, {includeGroups: [lldap_strict_readonly]}]
     - [create, bob, {groups: [red, lldap_strict_readonly]}]
@@ -2033,6 +2152,7 @@ the dry run of a restore calls an including group by its name:
     - [rest, red, '']
     - [settle]
 an expired membership with a former name removes no later member:
+  settings: {shipped: false}
   steps:
     - [create, blue, {}]
     - [create, cyd, {}]
@@ -2043,7 +2163,7 @@ an expired membership with a former name removes no later member:
     - [add_by_hand, cyd, blue]
     - [settle]
 a membership keeps its member across an older database while the user has no object:
-  settings: {namespaces: [team-b, team-a]}
+  settings: {shipped: false, namespaces: [team-b, team-a]}
   steps:
     - [create, blue, {allowedNamespaces: ['*']}]
     - [create, ann, {deletionPolicy: Retain}]
@@ -2057,6 +2177,7 @@ a membership keeps its member across an older database while the user has no obj
     - [restore_lldap]
     - [settle]
 deleting a membership removes its member after an older database and without the user:
+  settings: {shipped: false}
   steps:
     - [create, red, {deletionPolicy: Retain}]
     - [create, ann, {deletionPolicy: Retain}]
@@ -2073,6 +2194,7 @@ deleting a membership removes its member after an older database and without the
     - [delete, ann-red, background]
     - [settle]
 under another key the Secret of Generate stays when the policy becomes GenerateOnce:
+  settings: {shipped: false}
   steps:
     - [create, ann, {passwordPolicy: Generate}]
     - [settle]
@@ -2081,6 +2203,7 @@ under another key the Secret of Generate stays when the policy becomes GenerateO
     - [edit, ann, {passwordPolicy: GenerateOnce}]
     - [settle]
 an inclusion from an older database outlasts no membership once its object is gone:
+  settings: {shipped: false}
   steps:
     - [create, green, {includeGroups: [lldap_strict_readonly]}]
     - [create, bob, {groups: [lldap_strict_readonly]}]
@@ -2093,7 +2216,7 @@ an inclusion from an older database outlasts no membership once its object is go
     - [restore_lldap]
     - [settle]
 a name keeps a member beside an expired membership while the password is awaited:
-  settings: {namespaces: [team-b, team-a]}
+  settings: {shipped: false, namespaces: [team-b, team-a]}
   steps:
     - [create, blue, {allowedNamespaces: [team-b]}]
     - [create, bob, {deletionPolicy: Retain}]
@@ -2106,6 +2229,7 @@ a name keeps a member beside an expired membership while the password is awaited
     - [create, bob-blue, {expiresAt: '2031-01-01'}]
     - [settle]
 a dry run names the group that is lost because the password cannot be set:
+  settings: {shipped: false}
   steps:
     - [create, red, {}]
     - [create, blue, {allowedNamespaces: [lldap-system], includeGroups: [red]}]
@@ -2119,7 +2243,7 @@ a dry run names the group that is lost because the password cannot be set:
     - [rest, bob, '']
     - [settle]
 a new membership takes no group from a protected, disabled account:
-  settings: {adoption: IfUnprivileged}
+  settings: {shipped: false, adoption: IfUnprivileged}
   steps:
     - [create, blue, {}]
     - [create, cyd, {disabled: true}]
@@ -2129,6 +2253,7 @@ a new membership takes no group from a protected, disabled account:
     - [create, cyd-blue, {}]
     - [settle]
 a membership takes over the member of a paused, disabled user:
+  settings: {shipped: false}
   steps:
     - [create, red, {allowedNamespaces: [team-a], includeGroups: [blue]}]
     - [create, blue, {}]
@@ -2142,7 +2267,7 @@ a membership takes over the member of a paused, disabled user:
     - [delete, ann-red, background]
     - [settle]
 a password is changed in the second of its two proofs:
-  settings: {dates: seconds}
+  settings: {shipped: false, dates: seconds}
   steps:
     - [create, bob, {}]
     - [settle]
@@ -2151,6 +2276,7 @@ a password is changed in the second of its two proofs:
     - [change_password, bob]
     - [settle]
 a withdrawn lock-out does not end the wait for a new password:
+  settings: {shipped: false}
   steps:
     - [make_by_hand, cyd]
     - [write_secret, cyd-1]
@@ -2164,6 +2290,7 @@ a withdrawn lock-out does not end the wait for a new password:
     - [edit, cyd, {passwordPolicy: GenerateOnce}]
     - [settle]
 a retained account is taken back while an inclusion ends:
+  settings: {shipped: false}
   steps:
     - [make_by_hand, cyd]
     - [create, green, {allowedNamespaces: ['*'], includeGroups: [blue]}]
@@ -2177,7 +2304,7 @@ a retained account is taken back while an inclusion ends:
     - [rest, green, '']
     - [settle]
 an attribute leaves the spec after a crash in a restore from the bin:
-  settings: {recycle_bin: true}
+  settings: {shipped: false, recycle_bin: true}
   steps:
     - [create, cyd, {attribute: '1'}]
     - [settle]
@@ -2188,7 +2315,7 @@ an attribute leaves the spec after a crash in a restore from the bin:
     - [edit, cyd, {attribute: null}]
     - [settle]
 a retry in an outage keeps the status that the cache does not have yet:
-  settings: {recycle_bin: true}
+  settings: {shipped: false, recycle_bin: true}
   steps:
     - [create, cyd, {attribute: '1'}]
     - [settle]
@@ -2199,6 +2326,7 @@ a retry in an outage keeps the status that the cache does not have yet:
     - [edit, cyd, {attribute: null}]
     - [settle]
 an erased record comes back while a restored group is in dry-run:
+  settings: {shipped: false}
   steps:
     - [create, red, {}]
     - [create, bob, {}]
@@ -2212,6 +2340,7 @@ an erased record comes back while a restored group is in dry-run:
     - [erase_grants, bob]
     - [settle]
 a name is dropped while its namespace is refused, beside an inclusion that only keeps:
+  settings: {shipped: false}
   steps:
     - [create, blue, {allowedNamespaces: ['*']}]
     - [create, green, {allowedNamespaces: [lldap-system], includeGroups: [blue]}]
@@ -2228,7 +2357,7 @@ a name is dropped while its namespace is refused, beside an inclusion that only 
     - [edit, green, {allowedNamespaces: []}]
     - [settle]
 an included group is deleted before a name can take over in the retained group:
-  settings: {namespaces: [team-b, team-a]}
+  settings: {shipped: false, namespaces: [team-b, team-a]}
   steps:
     - [create, red, {deletionPolicy: Retain, includeGroups: [green]}]
     - [create, green, {allowedNamespaces: ['*']}]
@@ -2237,7 +2366,7 @@ an included group is deleted before a name can take over in the retained group:
     - [delete_all, team-b, background]
     - [settle]
 a namespace that waits for a paused built-in group goes when the pause ends:
-  settings: {adoption: IfUnprivileged, namespaces: [team-b, team-a]}
+  settings: {shipped: false, adoption: IfUnprivileged, namespaces: [team-b, team-a]}
   steps:
     - [create, ann, {}]
     - [settle]
@@ -2250,6 +2379,7 @@ a namespace that waits for a paused built-in group goes when the pause ends:
     - [write_secret, ann-1]
     - [settle]
 a name that a group had only during a dry run keeps no member:
+  settings: {shipped: false}
   steps:
     - [create, green, {}]
     - [create, bob, {groups: [green]}]
@@ -2264,6 +2394,7 @@ a name that a group had only during a dry run keeps no member:
     - [rest, bob, '']
     - [settle]
 a name that a group had only during a pause keeps no included member:
+  settings: {shipped: false}
   steps:
     - [create, green, {}]
     - [create, bob, {groups: [green]}]
@@ -2280,7 +2411,7 @@ a name that a group had only during a pause keeps no included member:
     - [rest, red, '']
     - [settle]
 an account that waits for its password keeps a group that now includes it two levels down:
-  settings: {namespaces: [team-b, team-a]}
+  settings: {shipped: false, namespaces: [team-b, team-a]}
   steps:
     - [create, green, {allowedNamespaces: ['*'], includeGroups: [blue]}]
     - [create, red, {allowedNamespaces: [team-a]}]
@@ -2293,7 +2424,7 @@ an account that waits for its password keeps a group that now includes it two le
     - [edit, green, {includeGroups: [red]}]
     - [settle]
 a paused user that is being deleted with Retain does not rejoin a restored group:
-  settings: {recycle_bin: true}
+  settings: {shipped: false, recycle_bin: true}
   steps:
     - [create, green, {}]
     - [create, bob, {deletionPolicy: Retain, groups: [green]}]
@@ -2305,6 +2436,7 @@ a paused user that is being deleted with Retain does not rejoin a restored group
     - [create, green, {}]
     - [settle]
 a moved file is renamed twice with its successor annotation:
+  settings: {shipped: false}
   steps:
     - [create, ann, {}]
     - [settle]
@@ -2315,7 +2447,7 @@ a moved file is renamed twice with its successor annotation:
     - [rename_object, ann, background]
     - [settle]
 a cluster id is added while an account is in the recycle bin:
-  settings: {recycle_bin: true}
+  settings: {shipped: false, recycle_bin: true}
   steps:
     - [create, ann, {}]
     - [settle]
@@ -2325,7 +2457,7 @@ a cluster id is added while an account is in the recycle bin:
     - [create, ann, {}]
     - [settle]
 deletions in two namespaces are held only with the scope Cluster:
-  settings: {recycle_bin: true, deletion_delay: 30, mass_deletion_scope: Cluster}
+  settings: {shipped: false, recycle_bin: true, deletion_delay: 30, mass_deletion_scope: Cluster}
   steps: &two-namespaces
     - [create, ann, {}]
     - [create, cyd, {}]
@@ -2334,10 +2466,10 @@ deletions in two namespaces are held only with the scope Cluster:
     - [delete, cyd, background]
     - [settle]
 deletions in two namespaces are not held with the scope Namespace:
-  settings: {recycle_bin: true, deletion_delay: 30, mass_deletion_scope: Namespace}
+  settings: {shipped: false, recycle_bin: true, deletion_delay: 30, mass_deletion_scope: Namespace}
   steps: *two-namespaces
 a change to GenerateOnce sets no password on an account that was enabled after an upgrade of lldap:
-  settings: {dates: none}
+  settings: {shipped: false, dates: none}
   steps:
     - [create, bob, {deletionPolicy: Retain, expiresAt: '2030-01-01'}]
     - [settle]
@@ -2349,7 +2481,6 @@ a change to GenerateOnce sets no password on an account that was enabled after a
     - [edit, bob, {passwordPolicy: GenerateOnce}]
     - [settle]
 a mass deletion with a retained object is restored with its uuids and its members:
-  settings: {shipped: true}
   steps:
     - [create, red, {}]
     - [create, ann, {}]
@@ -2367,7 +2498,6 @@ a mass deletion with a retained object is restored with its uuids and its member
     - [create, ann, {}]
     - [settle]
 two deletions in each of two namespaces are final:
-  settings: {shipped: true}
   steps:
     - [create, ann, {}]
     - [create, bob, {}]
@@ -2378,7 +2508,6 @@ two deletions in each of two namespaces are final:
     - [delete_all, team-a, background]
     - [settle]
 the deleted object of a protected account waits until the account leaves lldap_admin:
-  settings: {shipped: true}
   steps:
     - [create, blue, {}]
     - [create, cyd, {groups: [blue]}]
@@ -2389,7 +2518,6 @@ the deleted object of a protected account waits until the account leaves lldap_a
     - [remove_by_hand, cyd, lldap_admin]
     - [settle]
 the deleted object of a protected account waits until it says Retain:
-  settings: {shipped: true}
   steps:
     - [create, blue, {}]
     - [create, cyd, {groups: [blue]}]
@@ -2400,7 +2528,6 @@ the deleted object of a protected account waits until it says Retain:
     - [edit, cyd, {deletionPolicy: Retain}]
     - [settle]
 the deleted object of a protected account waits until its namespace is deleted:
-  settings: {shipped: true}
   steps:
     - [create, blue, {}]
     - [create, cyd, {groups: [blue]}]
