@@ -270,7 +270,7 @@ def a_restore_from_a_backup(bed):
 
     objects = [("LldapUser", name) for name in ("alice", "initial", "adopted")]
     objects += [("LldapGroup", "team"), ("LldapMembership", "alice-team")]
-    bed.start()
+    bed.configure(adoption=Adoption.IF_UNPRIVILEGED)
     apply()
     bed.run(15)
     yield "made", [shown(bed, *objects), calls(bed)]
@@ -295,6 +295,8 @@ def examples(bed):
     """Apply and delete the example manifests, first in their own order and then in reverse."""
     body = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": OPERATOR_NAMESPACE}}
     bed.admin.post("/api/v1/namespaces", body)
+    # A recycle bin would keep the first round's accounts for the second.
+    bed.configure(recycle_bin_seconds=0)
     bed.start(
         own_namespace=OPERATOR_NAMESPACE, settings={"virtual_group_namespace": OPERATOR_NAMESPACE}
     )

@@ -110,7 +110,7 @@ def test_creating_and_deleting_user_leaves_account_with_accented_username_unchan
         expected = ("False", "Conflict") if server.endswith("+mariadb") else ("True", "Verified")
         assert bed.ready("LldapUser", "second") == expected
         bed.delete("LldapUser", "second")
-        bed.settle()
+        bed.settle_deletions()
         assert not bed.exists("LldapUser", "second")
         users = LldapAdmin(bed).ask("{users {id firstName}}")["users"]
         assert [each for each in users if each["id"] != "admin"] == [

@@ -46,7 +46,8 @@ def test_adopted_files_validate_plan_and_apply_when_attribute_has_two_types(
         def run(*words):
             return run_on(bed, *words, "--namespace", bed.home, environ=environ)
 
-        assert run("adopt", "--output", "accounts").code == 0
+        invite = [] if setup == ONE_ADMIN else ["--invite"]
+        assert run("adopt", "--output", "accounts", *invite).code == 0
         validated = run("validate", "accounts")
         assert validated.code == 0
         assert "use one type or another name" in validated.said
