@@ -134,6 +134,8 @@ class RealApiServerBed(Bed):
         self._settings = settings
         self._stack = ExitStack()
         self._threads = []
+        # The bed's time of the last deletion, and the start of the real second after it.
+        self._deleted_at = self._next_second = 0.0
         self.clock = ShiftedClock()
         self.random = random.Random(1)
         self.stretch = cheap_stretching
@@ -249,6 +251,20 @@ class RealApiServerBed(Bed):
             self._plane.install(CRDS)
 
     # --- Admin actions ---------------------------------------------------------------------
+
+    def apply(self, kind, name, spec, namespace="", **metadata):
+        """Apply the object, but not within the real second of a deletion that seems long ago.
+
+        The API server's timestamps have whole seconds and ignore `clock.advance`. Objects that
+        lived one after another could otherwise seem to have lived together, as a mass deletion.
+        """
+        if self.clock.monotonic() > self._deleted_at + 1:
+            time.sleep(max(0.0, self._next_second - time.time()))
+        return super().apply(kind, name, spec, namespace, **metadata)
+
+    def delete(self, kind, name, namespace="", **options):
+        super().delete(kind, name, namespace, **options)
+        self._deleted_at, self._next_second = self.clock.monotonic(), int(time.time()) + 1
 
     def delete_namespace(self, name):
         """Delete a namespace, and the operator's objects and the Secrets in it.
