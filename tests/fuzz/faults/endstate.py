@@ -2,6 +2,7 @@
 
 import base64
 import re
+from collections import Counter
 from collections.abc import Mapping
 from typing import Any
 
@@ -67,6 +68,22 @@ def differences(expected, found, path=""):
     return different
 
 
+def _group_names(rows):
+    """Return the name of each group by its id.
+
+    The name of an emptied group in the recycle bin contains its uuid, which depends on the second
+    in which the group was created. Such a group is named after its deleted object instead.
+    """
+    names, counts = {}, Counter()
+    for key, row in sorted(rows.items()):
+        names[key] = row.columns["display_name"]
+        if row.columns["uuid"] in names[key]:
+            owner = row.attributes[OWNER_ATTRIBUTE][0].split(" ")[3]
+            counts[owner] += 1
+            names[key] = names[key].replace(row.columns["uuid"], f"{owner} #{counts[owner]}")
+    return names
+
+
 class _Meaning:
     """Describes the state of a bed without the values that differ from run to run.
 
@@ -76,14 +93,13 @@ class _Meaning:
     def __init__(self, bed):
         self._stores = bed.safety.stores
         state = self._stores.state
+        self._group_names = _group_names(state.groups.rows)
         self._words = {
-            row.columns["uuid"]: f"uuid of {entity} {name}"
-            for entity, table, column in (
-                ("user", state.users, "user_id"),
-                ("group", state.groups, "display_name"),
-            )
-            for row in table.rows.values()
-            for name in [row.columns[column]]
+            row.columns["uuid"]: f"uuid of user {key}" for key, row in state.users.rows.items()
+        }
+        self._words |= {
+            row.columns["uuid"]: f"uuid of group {self._group_names[key]}"
+            for key, row in state.groups.rows.items()
         }
         self._words |= {
             obj["metadata"]["uid"]: f"uid of {obj['kind']} {key_of(obj)}"
@@ -97,8 +113,8 @@ class _Meaning:
         state = self._stores.state
         users = {f"lldap user {key}": self._user(row) for key, row in state.users.rows.items()}
         groups = {
-            f"lldap group {row.columns['display_name']}": self._row(row)
-            for row in state.groups.rows.values()
+            f"lldap group {name}": self._row(state.groups.rows[key]) | {"display_name": name}
+            for key, name in self._group_names.items()
         }
         schema = {
             f"lldap {table.entity} attribute {name}": str(attribute)
@@ -110,10 +126,9 @@ class _Meaning:
         return {**users, **groups, **schema}
 
     def _user(self, row):
-        groups = self._stores.state.groups.rows
         return {
             **self._row(row),
-            "links": sorted(groups[key].columns["display_name"] for key in row.links),
+            "links": sorted(self._group_names[key] for key in row.links),
             "password": _unnumbered(self._stores.password_of(row.columns["user_id"])),
         }
 

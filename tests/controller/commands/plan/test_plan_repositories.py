@@ -144,7 +144,7 @@ def compare(bed, sync, objects, *flags):
     flags = (*flags, "--prune")
     before, said = observe(bed), report(bed, objects, *flags)
     sync()
-    bed.settle()
+    bed.settle_deletions()
     done = set(happened(before, observe(bed)))
     assert set(foreseen(said)) == done
     assert (said["blocked"], plan(bed, objects, *flags)[0]) == ([], 0)
