@@ -21,12 +21,10 @@ OPTIONS = ("--version", "--help")
 V0_9 = "version 0.9"
 V0_10 = "version 0.10"
 V0_11 = "version 0.11"
-V0_12_5 = "version 0.12.5"  # The last version without a rule for mass deletions.
 _FIXED_COMMITS = {
     V0_9: COMMITS["0.9.0"],
     V0_10: COMMITS["0.10.0"],
     V0_11: COMMITS["0.11.0"],
-    V0_12_5: "0cd6357e",
     NAME: COMMIT,
 }
 
