@@ -11,6 +11,7 @@ from dataclasses import dataclass, replace
 import pytest
 
 from controller.ownership.entries import NAME_FREED_SECONDS
+from controller.reconcilers.massdeletion.wait import QUIET_SECONDS
 from sandbox.lldap.faults import answer, on
 from tests.support.bed import Bed
 from tests.support.commandline import run_on
@@ -45,7 +46,7 @@ class Case:
     seconds: float = 1
     """The time from `free` until the object must be Ready."""
     is_delayed: bool = False
-    """Whether the deletion delay of the setup for one admin comes on top of `seconds`."""
+    """Whether a deletion's wait, or the delay of the setup for one admin, adds to `seconds`."""
     can_overlap: bool = True
     """Whether the name can become free during the waiting object's reconcile.
 
@@ -328,6 +329,8 @@ def assert_goes_on_in_each_order(setup, case):
             bed.run(DELAY_SECONDS - 2, step=DELAY_SECONDS - 2)
             assert bed.ready(*case.waiter)[0] == "False", order
             bed.run(3)
+        elif case.is_delayed:
+            bed.run(QUIET_SECONDS)
         bed.run(case.seconds)
         if bed.current(*case.waiter) != VERIFIED:
             late[order] = bed.ready(*case.waiter)
