@@ -124,9 +124,13 @@ def crds_deleted(bed):
 @workload(rests=False)
 def operators_namespace_deleted(bed):
     """Delete the operator's namespace, then the objects. This counts as an uninstall."""
+    namespace = "/api/v1/namespaces/lldap-system"
     one_of_each(bed)
+    # In a cluster, the operator's Pod keeps its namespace Terminating. The emulator has no Pods.
+    held = {"metadata": {"finalizers": ["example.org/running-pod"]}}
+    bed.admin.patch(namespace, held, content_type="application/merge-patch+json")
     yield
-    bed.admin.delete("/api/v1/namespaces/lldap-system")
+    bed.admin.delete(namespace)
     bed.delete("LldapMembership", "alice-staff")
     bed.delete(USER, "alice")
     bed.delete(GROUP, "staff")
