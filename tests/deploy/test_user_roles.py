@@ -69,6 +69,8 @@ def cluster(plane):
     """Remove the installation after the test, with the field managers that it has left."""
     yield plane
     ours = ("-l", "app.kubernetes.io/part-of=lldap-operator")
+    # The API server fails to finalize a CRD whose objects were never listed, and may not retry.
+    plane.kubectl("get", ",".join(kind.crd_name for kind in KINDS))
     plane.kubectl("delete", "crds", "--all")
     plane.kubectl("delete", "clusterroles,clusterrolebindings", *ours)
     plane.kubectl("delete", "validatingadmissionpolicies,validatingadmissionpolicybindings", *ours)
