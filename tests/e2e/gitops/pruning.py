@@ -78,7 +78,7 @@ def _rename_among_100(team):
     return rename_one_person(team)
 
 
-def rename_in_a_large_folder(team):
+def rename_in_a_large_folder_with_the_sample(team):
     return _rename_among_100(team)
 
 
@@ -161,7 +161,7 @@ CASES = (
     wrong_path_to_other_people,
     rename_everything,
     rename_one_person,
-    rename_in_a_large_folder,
+    rename_in_a_large_folder_with_the_sample,
     rename_in_a_large_folder_with_the_former_sample,
     one_leaver,
 )
