@@ -1,8 +1,10 @@
 """Tests two operators that write the same account's record of grants in a real lldap."""
 
+import time
+
 from tests.e2e.reallldap.__main__ import real_bed
 from tests.e2e.reallldap.bed import LldapAdmin
-from tests.e2e.reallldap.servers import WITH_EXACT_DATES, on_real_servers
+from tests.e2e.reallldap.servers import on_real_servers
 from tests.support.twooperators import OtherInstance, overtaken, wait
 
 REMOVE = "mutation($u: String!, $g: Int!) {removeUserFromGroup(userId: $u, groupId: $g) {ok}}"
@@ -26,6 +28,7 @@ def test_member_leaves_including_group_after_other_operator_overwrote_grant(real
         admin.add("pia", team)
         wait(one, two)
         before = two.operator.mirror.group_by_name("wiki").modified_date
+        time.sleep(1)  # MariaDB stores the date of a group's change in whole seconds.
         with overtaken(one, two):
             one.user("pia", groups=["vpn"])
             two.group("wiki", includeGroups=["team"])
@@ -39,6 +42,4 @@ def test_member_leaves_including_group_after_other_operator_overwrote_grant(real
             return
         assert pia()["groups"] == ["vpn"]
         # The detection of a restore relies on lldap renewing this date when the members change.
-        # MariaDB keeps whole seconds, and this test can finish within one second.
-        after = two.operator.mirror.group_by_name("wiki").modified_date
-        assert after > before if real_server in WITH_EXACT_DATES else after >= before
+        assert two.operator.mirror.group_by_name("wiki").modified_date > before
