@@ -2316,7 +2316,7 @@ spec:
     spec:
       containers:
       - name: operator
-        image: lldap-operator:0.14.0
+        image: lldap-operator:0.15.0
         imagePullPolicy: IfNotPresent
         args:
         - run
