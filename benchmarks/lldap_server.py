@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from benchmarks.bare import Connection
+from hack.tools.lldapserver import VERSION
 from sandbox.cli import PASSWORD_FILE
 from sandbox.controlplane import free_ports
 from tests.support.lldapfolder import CONFIG_FILE, write_start_files
@@ -19,7 +20,6 @@ ROOT = Path(__file__).parents[1]
 LLDAP_URL = "BENCH_LLDAP_URL"
 LLDAP_PASSWORD = "BENCH_LLDAP_PASSWORD"
 LLDAP_SERVERS = "LLDAP_SERVERS"
-VERSION = "0.6.3"
 TEST_PASSWORD = "admin-password-1"
 START_SECONDS = 60.0
 

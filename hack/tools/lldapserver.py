@@ -11,7 +11,8 @@ from pathlib import Path
 
 from hack.tools.cache import ToolError
 
-VERSION = "0.6.3"
+VERSION = "0.6.4"
+"""The release of lldap that the tests, the benchmarks and the sample in deploy/lldap use."""
 URL = f"https://github.com/lldap/lldap/releases/download/v{VERSION}/amd64-lldap.tar.gz"
 # This checksum was copied from two packagers of lldap, not computed from the archive itself.
 SHA256 = "e80b50ef39be61de9f1d75182b1e1fa5d82c672261c7e34fd8ffec5455ed3883"

@@ -8,6 +8,8 @@ from collections import Counter
 
 import pytest
 
+from hack.tools.lldapserver import VERSION
+
 NO_SKIP_VARIABLE = "LLDAP_OPERATOR_NO_SKIP"
 
 ALLOWED = {
@@ -20,9 +22,10 @@ ALLOWED = {
     "needs Helm 4 (set HELM4)": "the Helm on PATH may be version 3",
     "needs the right to mount in a namespace of its own (unshare)": "a container may forbid it",
     "needs real lldap servers (LLDAP_SERVERS)": "the project neither brings nor builds them",
-    "needs lldap 0.6.3 (LLDAP_SERVERS)": "the folder may have only other versions",
+    "needs a release of lldap with password dates (LLDAP_SERVERS)": "the folder may lack one",
+    f"needs lldap {VERSION} (LLDAP_SERVERS)": "the folder may have only other versions",
     "needs lldap 0.6.2 and 0.6.3 (LLDAP_SERVERS)": "a second version would make CI too slow",
-    "needs lldap 0.6.3 on PostgreSQL (LLDAP_SERVERS, LLDAP_DATABASES)": "CI uses only SQLite",
+    "needs lldap on PostgreSQL (LLDAP_SERVERS, LLDAP_DATABASES)": "CI uses only SQLite",
     "needs .git with the commits of the releases": "a shallow clone or an archive lacks it",
 }
 """The skip reasons that are always allowed, each with why a machine may lack the requirement."""

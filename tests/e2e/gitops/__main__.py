@@ -26,6 +26,7 @@ from controller.api import KINDS
 from controller.process.clock import SystemClock
 from hack.tools import gomodules
 from hack.tools.argocd import VERSION
+from hack.tools.lldapserver import VERSION as LLDAP
 from sandbox.controlplane import ASSETS_VARIABLE
 from tests.e2e.gitops import argocd, edits, flux, pruning
 from tests.e2e.gitops.argocd import Application
@@ -41,7 +42,6 @@ from tests.support.live import Replica
 from tests.support.network import remove_proxy_variables
 
 NAME = "lldap-operator"
-LLDAP = "0.6.3"
 LOGS = ROOT / "build" / "gitops-test"
 WITH_DEFAULTS = (*pruning.CASES, *edits.CASES)
 ONE_ADMIN = yaml.safe_load((DEPLOY / "chart/setups/one-admin.yaml").read_text())["settings"]

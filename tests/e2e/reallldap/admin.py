@@ -3,7 +3,6 @@
 import re
 from contextlib import ExitStack, closing, contextmanager
 
-import pytest
 import yaml
 
 from controller.process.clock import SystemClock
@@ -12,16 +11,13 @@ from tests.docs.readme import follow_default_route
 from tests.docs.sections import INSTALLERS, WITH_HELM
 from tests.e2e.reallldap.bed import LldapAdmin, RealLldap
 from tests.e2e.reallldap.ldap import Ldap
-from tests.e2e.reallldap.servers import VERSIONS, LldapProcess
+from tests.e2e.reallldap.servers import NEWEST, LldapProcess
 from tests.support.cluster import new_cluster
 from tests.support.docnodes import cluster_walk
 from tests.support.docpages import DOCS, blocks
 from tests.support.docshell import NO_PLUGIN
 from tests.support.envtest import wait_until
 from tests.support.lldap_session import ADMIN_PASSWORD
-
-LLDAP = "0.6.3"
-needs_lldap = pytest.mark.skipif(LLDAP not in VERSIONS, reason="needs lldap 0.6.3 (LLDAP_SERVERS)")
 
 IN_POD = "kubectl -n lldap-operator exec -i deployment/lldap-operator -- lldap-operator"
 TROUBLESHOOTING = DOCS / "run/troubleshooting.md"
@@ -92,7 +88,7 @@ class Admin:
 @contextmanager
 def admin_of_new_cluster(tmp_path):
     with ExitStack() as stack:
-        server = LldapProcess(LLDAP, stack)
+        server = LldapProcess(NEWEST, stack)
         cluster = stack.enter_context(new_cluster())
         reader = stack.enter_context(cluster_walk(cluster, tmp_path, server))
         lldap = stack.enter_context(closing(RealLldap(server.url, SystemClock())))

@@ -1,10 +1,11 @@
 """Runs real lldap servers on loopback, from the programs `lldap-VERSION` in LLDAP_SERVERS.
 
 Each of VERSIONS runs on SQLite. LLDAP_DATABASES="postgresql mariadb" adds the newest release on
-each of these databases to SERVERS, under a name such as "0.6.3+mariadb".
+each of these databases to SERVERS, under a name such as "0.6.4+mariadb".
 """
 
 import os
+import re
 import shutil
 import subprocess
 import tempfile
@@ -14,6 +15,7 @@ from pathlib import Path
 import pytest
 import requests
 
+from hack.tools import lldapserver
 from lldap.opaque import Version
 from sandbox.controlplane import free_ports
 from tests.e2e.reallldap.databases import DATABASES
@@ -23,17 +25,37 @@ from tests.support.lldap_session import ADMIN_PASSWORD
 from tests.support.lldapfolder import CONFIG_FILE, write_start_files
 from tests.support.tuning import TUNING
 
+
+def release_of(name):
+    """Return the numbers of the release that one of SERVERS runs, or () for a build of a branch."""
+    found = re.match(r"(\d+)\.(\d+)\.(\d+)", name)
+    return tuple(map(int, found.groups())) if found else ()
+
+
+def is_before_0_6_4(name):
+    """Return whether one of SERVERS is older than 0.6.4, as the branch of "opaque4" also is.
+
+    Such a server takes privileges from the token alone, and a new password ends no session.
+    """
+    return release_of(name) < (0, 6, 4)
+
+
 FOLDER = Path(os.environ.get("LLDAP_SERVERS") or "no servers").absolute()
 VERSIONS = [program.name.removeprefix("lldap-") for program in sorted(FOLDER.glob("lldap-*"))]
+NEWEST = max(filter(release_of, VERSIONS), key=release_of, default=lldapserver.VERSION)
+"""The newest release in the folder. The tests that run on only one server use it."""
 SERVERS = VERSIONS + [
-    f"{newest}+{database}"
-    for newest in [each for each in VERSIONS if each[0].isdigit()][-1:]
+    f"{NEWEST}+{database}"
     for database in os.environ.get("LLDAP_DATABASES", "").split()
-    if database != "sqlite"
+    if database != "sqlite" and NEWEST in VERSIONS
 ]
 WITH_EXACT_DATES = set()
 """The URLs of the running servers whose database keeps fractions of a second."""
 needs_servers = pytest.mark.skipif(not VERSIONS, reason="needs real lldap servers (LLDAP_SERVERS)")
+needs_newest = pytest.mark.skipif(
+    NEWEST not in VERSIONS or release_of(NEWEST) < (0, 6, 3),
+    reason="needs a release of lldap with password dates (LLDAP_SERVERS)",
+)
 
 
 class LldapProcess:

@@ -25,7 +25,7 @@ from tests.docs.applications import Application
 from tests.docs.household import PEOPLE, START, accounts_of, authelia_values, make_groups
 from tests.e2e.reallldap.bed import LldapAdmin, RealLldapBed, hang_up
 from tests.e2e.reallldap.ldap import BASE
-from tests.e2e.reallldap.servers import VERSIONS, LldapProcess
+from tests.e2e.reallldap.servers import NEWEST, LldapProcess, needs_newest
 from tests.support import oneadmin
 from tests.support.bed import ADMIN_PASSWORD, CLUSTER
 from tests.support.copiedbed import CopyableBed
@@ -40,9 +40,8 @@ from tests.support.migration import client_of
 from tests.support.permissions import policies
 from tests.support.pictures import picture
 
-LLDAP = "0.6.3"
 MARKS = [
-    pytest.mark.skipif(LLDAP not in VERSIONS, reason="needs lldap 0.6.3 (LLDAP_SERVERS)"),
+    needs_newest,
     pytest.mark.skipif(not KUBECTL, reason=NO_KUBECTL),
     pytest.mark.slow,
 ]
@@ -74,7 +73,7 @@ class StartPageBed(RealLldapBed, CopyableBed):
     home = "people"
 
     def __init__(self, stack, original=None):
-        self.server = LldapProcess(LLDAP, stack)
+        self.server = LldapProcess(NEWEST, stack)
         self.url = self.server.url
         super().__init__(Path(stack.enter_context(TemporaryDirectory())), original)
         stack.callback(hang_up, self)

@@ -13,13 +13,14 @@ import yaml
 from controller.api.names import RESET_PASSWORD_ANNOTATION
 from tests.docs.readme import PASSWORD
 from tests.docs.sections import CREATE_USER, ONE_ADMIN_ROUTE, README
-from tests.e2e.reallldap.admin import APPLY, Admin, admin_of_new_cluster, needs_lldap
+from tests.e2e.reallldap.admin import APPLY, Admin, admin_of_new_cluster
 from tests.e2e.reallldap.ldap import binds
+from tests.e2e.reallldap.servers import needs_newest
 from tests.support.docpages import DOCS, blocks
 from tests.support.envtest import wait_until
 from tests.support.manifestfiles import secret, user
 
-pytestmark = [needs_lldap, pytest.mark.slow, pytest.mark.envtest]
+pytestmark = [needs_newest, pytest.mark.slow, pytest.mark.envtest]
 
 MANAGE, INITIAL = "Manage", "InitialOnly"
 IN_GROUPS = "kubectl wait --for=condition=GroupsReady --timeout=60s"

@@ -10,7 +10,7 @@ from lldap import Credentials, Session
 from lldap.passwords import OwnCredentials, Passwords
 from tests.docs.sections import PATCH_SECRET
 from tests.e2e.reallldap.bed import LldapAdmin, RealLldapBed, hang_up
-from tests.e2e.reallldap.servers import VERSIONS, LldapProcess
+from tests.e2e.reallldap.servers import NEWEST, LldapProcess, needs_newest
 from tests.support import docsetups
 from tests.support.access import password_in
 from tests.support.docpages import DOCS, blocks
@@ -19,7 +19,7 @@ from tests.support.kustomize import KUBECTL, NO_KUBECTL
 from tests.support.lldap_session import log_in
 
 pytestmark = [
-    pytest.mark.skipif("0.6.3" not in VERSIONS, reason="needs lldap 0.6.3 (LLDAP_SERVERS)"),
+    needs_newest,
     pytest.mark.skipif(not KUBECTL, reason=NO_KUBECTL),
     pytest.mark.slow,
 ]
@@ -90,7 +90,7 @@ class OperatorLoginBed(RealLldapBed):
 @pytest.fixture
 def site(tmp_path, monkeypatch):
     with ExitStack() as stack:
-        server = LldapProcess("0.6.3", stack)
+        server = LldapProcess(NEWEST, stack)
         monkeypatch.setattr(OperatorLoginBed, "url", server.url)
         bed = OperatorLoginBed()
         stack.callback(hang_up, bed)

@@ -9,17 +9,17 @@ import pytest
 
 from controller.api.names import RESET_PASSWORD_ANNOTATION
 from tests.e2e.reallldap.bed import RealLldap, RealLldapBed, hang_up
-from tests.e2e.reallldap.servers import SERVERS, LldapProcess
+from tests.e2e.reallldap.servers import NEWEST, SERVERS, LldapProcess
 from tests.support.access import password_in, warnings
 from tests.support.accounts import FIRST, forget_the_past, resync, status, with_password
 from tests.support.docpages import DOCS, blocks
 from tests.support.lldap_session import log_in
 
-SERVER = "0.6.3+postgresql"
+SERVER = f"{NEWEST}+postgresql"
 pytestmark = [
     pytest.mark.skipif(
         SERVER not in SERVERS,
-        reason="needs lldap 0.6.3 on PostgreSQL (LLDAP_SERVERS, LLDAP_DATABASES)",
+        reason="needs lldap on PostgreSQL (LLDAP_SERVERS, LLDAP_DATABASES)",
     ),
     pytest.mark.slow,
 ]
@@ -82,7 +82,7 @@ def migrate(server, stack, folder):
 def test_password_states_stay_unchanged_after_migration_from_sqlite_to_postgresql(
     stack, monkeypatch, tmp_path
 ):
-    server = LldapProcess("0.6.3", stack)
+    server = LldapProcess(NEWEST, stack)
     bed = bed_for(server, stack, monkeypatch)
     bed.secret("pw", FIRST)
     bed.group("family")
@@ -119,7 +119,7 @@ def test_lock_out_and_reset_warn_that_sessions_remain_when_lldap_has_two_replica
     stack, monkeypatch
 ):
     first = LldapProcess(SERVER, stack)
-    second = LldapProcess("0.6.3", stack, DATABASE_URL=first.database_url)
+    second = LldapProcess(NEWEST, stack, DATABASE_URL=first.database_url)
     bed = bed_for(first, stack, monkeypatch)
     replicas = [stack.enter_context(closing(RealLldap(s.url, bed.clock))) for s in (first, second)]
     turns = cycle(replicas)

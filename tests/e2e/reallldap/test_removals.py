@@ -9,12 +9,13 @@ import re
 import pytest
 import yaml
 
-from tests.e2e.reallldap.admin import admin_of_new_cluster, needs_lldap
+from tests.e2e.reallldap.admin import admin_of_new_cluster
+from tests.e2e.reallldap.servers import needs_newest
 from tests.support.appliers import choose_editor
 from tests.support.envtest import wait_until
 from tests.support.manifestfiles import group, membership, user
 
-pytestmark = [needs_lldap, pytest.mark.slow, pytest.mark.envtest]
+pytestmark = [needs_newest, pytest.mark.slow, pytest.mark.envtest]
 
 
 @pytest.fixture

@@ -15,7 +15,7 @@ from tests.docs.household import START
 from tests.docs.readme import follow_default_route
 from tests.docs.sections import INSTALL, INSTALLERS, WITH_HELM
 from tests.e2e.reallldap.ldap import Ldap, binds
-from tests.e2e.reallldap.servers import VERSIONS, LldapProcess
+from tests.e2e.reallldap.servers import NEWEST, LldapProcess, needs_newest
 from tests.support.cluster import new_cluster
 from tests.support.docnodes import cluster_walk
 from tests.support.docpages import DOCS, blocks
@@ -23,9 +23,8 @@ from tests.support.docshell import NO_PLUGIN
 from tests.support.envtest import wait_until
 from tests.support.lldap_session import ADMIN_PASSWORD
 
-LLDAP = "0.6.3"
 pytestmark = [
-    pytest.mark.skipif(LLDAP not in VERSIONS, reason="needs lldap 0.6.3 (LLDAP_SERVERS)"),
+    needs_newest,
     pytest.mark.slow,
     pytest.mark.envtest,
 ]
@@ -89,7 +88,7 @@ class Admin:
 @pytest.fixture
 def admin(tmp_path):
     with ExitStack() as stack:
-        server = LldapProcess(LLDAP, stack)
+        server = LldapProcess(NEWEST, stack)
         cluster = stack.enter_context(new_cluster())
         yield Admin(stack.enter_context(cluster_walk(cluster, tmp_path, server)), server, cluster)
 

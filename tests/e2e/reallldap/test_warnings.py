@@ -8,11 +8,12 @@ from datetime import UTC, datetime, timedelta
 import pytest
 
 from controller.ownership.recyclestate import format_time
-from tests.e2e.reallldap.admin import APPLY, Admin, admin_of_new_cluster, needs_lldap
+from tests.e2e.reallldap.admin import APPLY, Admin, admin_of_new_cluster
+from tests.e2e.reallldap.servers import needs_newest
 from tests.support.manifestfiles import group, membership, user
 from tests.support.manygroups import person_with_grants
 
-pytestmark = [needs_lldap, pytest.mark.slow, pytest.mark.envtest]
+pytestmark = [needs_newest, pytest.mark.slow, pytest.mark.envtest]
 
 
 @pytest.fixture(scope="module", params=[Admin.install_as_in_readme, Admin.install_for_one_admin])
