@@ -77,6 +77,7 @@ nav:
           - Backup and restore: run/backup.md
           - Maintenance of lldap: run/maintenance.md
           - Upgrade: run/upgrade.md
+          - An older lldap: run/older-lldap.md
           - Uninstall: run/uninstall.md
       - For one admin:
           - Start with your lldap: start.md
