@@ -299,5 +299,10 @@ def use_all_features(running, version, bed):
         with running("0.2.0", bed) as old:
             features.pop(0).use(old, allows_namespaces=False)
     with running(version, bed) as old:
+        if version in versions_since("0.14.0"):
+            # The test beds of earlier releases adopt without an invitation by default. The value
+            # must come from the release's own enum.
+            adoption = type(old.operator.settings.adoption)
+            old.configure(adoption=adoption.IF_UNPRIVILEGED)
         for feature in features:
             feature.use(old)
