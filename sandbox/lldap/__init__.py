@@ -1,4 +1,4 @@
-"""A simulated lldap 0.6 that runs inside the Python process, for tests and for the demo.
+"""A simulated lldap 0.6.4 that runs inside the Python process, for tests and for the demo.
 
 Tests need an lldap that starts quickly, uses the test's clock and can fail on demand.
 `server.Lldap` imitates the recorded responses of a real lldap, without sockets or threads. A test

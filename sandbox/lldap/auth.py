@@ -5,7 +5,9 @@ import hashlib
 import hmac
 import threading
 from collections.abc import Callable
-from typing import TypeVar
+from typing import NamedTuple, TypeVar
+
+import orjson
 
 from lldap.opaque import InvalidMessage, Version
 from sandbox.lldap.errors import DomainError, Kind
@@ -20,9 +22,19 @@ Result = TypeVar("Result")
 _NOT_ALLOWED = Response.of_text(
     401, "Unauthorized: `Not authorized to change the user's password`", ()
 )
-# A real lldap encrypts the username into `server_data`, which adds a nonce, a length and a tag.
+# A real lldap encrypts the content of `server_data`, which adds a nonce, a length and a tag.
 # The simulation prepends a signature of the same total size instead.
 _SEAL_BYTES = 24 + 8 + 16
+REGISTRATION_SECONDS = 30
+
+
+class _Registration(NamedTuple):
+    """The content of `server_data` between the two steps that set a password."""
+
+    user_id: str
+    caller_id: str
+    expires_at: float
+    password_date: str | None
 
 
 class Auth:
@@ -43,6 +55,7 @@ class Auth:
     ) -> None:
         self._lock = lock
         self._store = store
+        self._clock = store.clock
         self._sessions = sessions
         self._passwords = passwords
         self._seal_key = seal_key
@@ -61,12 +74,12 @@ class Auth:
         if accepted is None:
             raise DomainError(Kind.AUTHENTICATION, f'for user "{user_id}"')
         with self._lock:
-            token = self._sessions.token(user_id)
-            refresh_token = self._sessions.refresh_token(user_id)
             # Store the password in its upgraded OPAQUE format, unless another request has changed
             # the password while this login was being verified.
             if accepted is not record and self._store.password(user_id) is record:
                 self._store.set_password(user_id, accepted)
+            refresh_token = self._sessions.refresh_token(user_id)
+            token = self._sessions.token(refresh_token)
         return Response.of_json(200, {"token": token, "refreshToken": refresh_token})
 
     def refresh(self, call: Call) -> Response:
@@ -82,10 +95,7 @@ class Auth:
 
     def register_start(self, call: Call) -> Response:
         """Handle POST /auth/opaque/register/start, the first step of setting a password."""
-        try:
-            with self._lock:
-                caller = self._sessions.caller(call.bearer() or "")
-        except TokenError:
+        if (caller := self._caller(call)) is None:
             return _NOT_ALLOWED
         body = call.body()
         user_id = lower_ascii(body.text_of("username"))
@@ -93,28 +103,64 @@ class Auth:
         # Like a real lldap, reject a malformed OPAQUE message before checking that the user exists.
         answer = _checked(lambda: self._passwords.registration_start(user_id, request))
         with self._lock:
-            is_admin = Caller.of(user_id, self._sessions.groups(user_id)).is_admin
-        if not caller.may_set_password(user_id, of_admin=is_admin):
-            return _NOT_ALLOWED
-        return self._sealed(user_id, "registration_response", answer)
+            if not self._may_set_password(caller, user_id):
+                return _NOT_ALLOWED
+            expires_at = self._clock.now().timestamp() + REGISTRATION_SECONDS
+            begun = _Registration(user_id, caller.user_id, expires_at, self._date(user_id))
+        return self._sealed(orjson.dumps(tuple(begun)), "registration_response", answer)
 
     def register_finish(self, call: Call) -> Response:
         """Handle POST /auth/opaque/register/finish, which stores the new password.
 
-        The request needs no JWT. It is authorized by the signed user ID in `server_data`, which the
-        client received in the first step.
+        Before 0.6.4, the signed `server_data` of the first step is enough, and the request needs no
+        JWT.
         """
+        caller = self._caller(call)
+        if caller is None and not self._store.is_before_0_6_4:
+            return _NOT_ALLOWED
         body = call.body()
         data = body.bytes_of("server_data")
         upload = body.bytes_of("registration_upload")
         record = _checked(lambda: self._passwords.registration_finish(upload))
         seal = data[:_SEAL_BYTES]
-        name = data[_SEAL_BYTES:]
-        if not hmac.compare_digest(seal, self._seal(name)):
+        content = data[_SEAL_BYTES:]
+        if not hmac.compare_digest(seal, self._seal(content)):
             raise DomainError(Kind.CRYPTO, "UnknownCryptoError")
+        if (fields := orjson.loads(content)) is None:
+            raise DomainError(Kind.AUTHENTICATION, "Invalid server data for registration")
+        begun = _Registration(*fields)
         with self._lock:
-            self._store.set_password(name.decode(), record)
+            if caller and not self._store.is_before_0_6_4 and (why := self._refusal(begun, caller)):
+                raise DomainError(Kind.AUTHENTICATION, why)
+            self._store.set_password(begun.user_id, record)
         return Response(200)
+
+    def _refusal(self, begun: _Registration, caller: Caller) -> str:
+        """Return lldap's reason for refusing to finish a registration, or "" if there is none."""
+        if self._clock.now().timestamp() >= begun.expires_at:
+            return "Registration request expired; restart the password change"
+        if caller.user_id != begun.caller_id:
+            return "The registration request was started by another user"
+        if not self._may_set_password(caller, begun.user_id):
+            return "Not authorized to change the user's password"
+        if self._date(begun.user_id) != begun.password_date:
+            changed = "The password was changed since the registration was started"
+            return f"{changed}; restart the password change"
+        return ""
+
+    def _caller(self, call: Call) -> Caller | None:
+        try:
+            with self._lock:
+                return self._sessions.caller(call.bearer() or "")
+        except TokenError:
+            return None
+
+    def _may_set_password(self, caller: Caller, user_id: str) -> bool:
+        is_admin = Caller.of(user_id, self._sessions.groups(user_id)).is_admin
+        return caller.may_set_password(user_id, of_admin=is_admin)
+
+    def _date(self, user_id: str) -> str | None:
+        return self._store.state.users.rows[user_id].columns.get("password_modified_date")
 
     def login_start(self, call: Call) -> Response:
         """Handle POST /auth/opaque/login/start, which neither requires nor issues a JWT."""
@@ -138,16 +184,15 @@ class Auth:
         request = body.bytes_of("login_start_request")
         record = self._record(user_id)
         started = _checked(lambda: start(user_id, request, record))
-        return self._sealed(user_id, "credential_response", started.response)
+        return self._sealed(b"null", "credential_response", started.response)
 
-    def _sealed(self, user_id: str, field: str, message: bytes) -> Response:
-        name = user_id.encode()
-        server_data = base64.b64encode(self._seal(name) + name).decode()
+    def _sealed(self, content: bytes, field: str, message: bytes) -> Response:
+        server_data = base64.b64encode(self._seal(content) + content).decode()
         encoded = base64.b64encode(message).decode()
         return Response.of_json(200, {"server_data": server_data, field: encoded})
 
-    def _seal(self, name: bytes) -> bytes:
-        return hmac.digest(self._seal_key, name, hashlib.sha512)[:_SEAL_BYTES]
+    def _seal(self, content: bytes) -> bytes:
+        return hmac.digest(self._seal_key, content, hashlib.sha512)[:_SEAL_BYTES]
 
     def _record(self, user_id: str) -> PasswordRecord | None:
         with self._lock:

@@ -43,6 +43,9 @@ def _update_user(request: Request, arguments: Arguments) -> bool:
     consolidated = _consolidated(given, "insertAttributes")
     remove = [name for name, values in consolidated.items() if values == [""]]
     remove += given.get("removeAttributes") or ()
+    if not request.store.is_before_0_6_4:
+        for name in remove:
+            _writable(request, request.state.users, name)
     insert = {name: values for name, values in consolidated.items() if values != [""]}
     values = _parsed(request, request.state.users, insert)
     columns: dict[str, str | None] = dict(_columns(given, values))
@@ -89,15 +92,22 @@ def _parsed(request: Request, table: Table, values: Values) -> Values:
     return {lower_ascii(name): _value(request, table, name, values[name]) for name in values}
 
 
-def _value(request: Request, table: Table, name: str, values: list[str]) -> list[str]:
+def _writable(request: Request, table: Table, name: str) -> Attribute:
+    """Return the attribute with this name. Raises RefusedError if the caller may not change it."""
     attribute = table.find(lower_ascii(name))
-    if attribute is None:
+    sees_all = request.caller.is_admin or request.store.is_before_0_6_4
+    if attribute is None or not (sees_all or attribute.is_visible):
         raise RefusedError(f"Attribute {name} is not defined in the schema")
     if attribute.is_readonly:
         raise RefusedError(f"Permission denied: Attribute {name} is read-only")
     if not (request.caller.is_admin or attribute.is_editable):
         text = f"Attribute {name} is not editable by regular users"
         raise RefusedError(f"Permission denied: {text}")
+    return attribute
+
+
+def _value(request: Request, table: Table, name: str, values: list[str]) -> list[str]:
+    attribute = _writable(request, table, name)
     try:
         return canonical(values, attribute.kind, is_list=attribute.is_list)
     except ValueError:

@@ -22,12 +22,14 @@ Handler = Callable[[Call], Response]
 
 
 class Lldap:
-    """A thread-safe, in-memory simulation of lldap 0.6 with an SQLite database.
+    """A thread-safe, in-memory simulation of lldap 0.6.4 with an SQLite database.
 
     The server starts with one account, `admin`, whose password is `admin_password`.
 
     - `speaks` is the version of the OPAQUE password protocol that the server uses.
     - `whole_seconds` truncates dates to whole seconds, as lldap does on MariaDB.
+    - `is_before_0_6_4` gives the older rules for sessions, password changes and the removal of
+      attributes. Assign the attribute of that name to simulate an upgrade or a rollback.
     - `stretch` is the key stretching function for OPAQUE 0.7. Clients must use the same function.
 
     Clients' requests arrive through `send`, which appends each request to `log` and then passes it
@@ -41,6 +43,7 @@ class Lldap:
         admin_password: str,
         speaks: Version = Version.V0_7,
         whole_seconds: bool = False,
+        is_before_0_6_4: bool = False,
         rng: random.Random | None = None,
         stretch: KeyStretching | None = None,
     ) -> None:
@@ -53,7 +56,16 @@ class Lldap:
         self._stretch = stretch or Argon2(permits=2)
         # This lock guards the database and the login sessions.
         self._lock = threading.Lock()
-        self._install(speaks)
+        self._install(speaks, is_before_0_6_4)
+
+    @property
+    def is_before_0_6_4(self) -> bool:
+        """Whether the server behaves like an older lldap. A change keeps the data and tokens."""
+        return self._store.is_before_0_6_4
+
+    @is_before_0_6_4.setter
+    def is_before_0_6_4(self, value: bool) -> None:
+        self._store.is_before_0_6_4 = value
 
     def send(self, call: Call) -> Response:
         """Log a request, pass it through the hooks, and return the response.
@@ -109,22 +121,20 @@ class Lldap:
     def restore(self, state: State) -> None:
         """Replace the database with a copy that `snapshot` returned.
 
-        The server's keys do not change, so JWTs that were issued after the snapshot remain valid.
+        The server's keys do not change, so an lldap before 0.6.4 still accepts the JWTs that were
+        issued after the snapshot.
         """
         with self._lock:
             self._store.restore(state)
 
     def restart(self) -> None:
-        """Simulate a restart of lldap, which reloads the list of revoked JWTs from the database.
-
-        The database keeps no tokens of deleted users, so their revoked JWTs are accepted again.
-        """
+        """Simulate a restart of lldap, which reloads the list of revoked JWTs from the database."""
         with self._lock:
             self._sessions.restart()
 
     def reinstall(self) -> None:
         """Simulate a fresh installation, with new keys, new UUIDs and only the admin account."""
-        self._install(self._passwords.speaks)
+        self._install(self._passwords.speaks, self.is_before_0_6_4)
 
     def change_key(self, seed: bytes | None = None) -> bytes:
         """Switch the server to another key seed, and return the previous seed.
@@ -147,9 +157,11 @@ class Lldap:
         with self._lock:
             self._store.set_password(user_id, record)
 
-    def _install(self, speaks: Version) -> None:
+    def _install(self, speaks: Version, is_before_0_6_4: bool) -> None:
         rng = self._rng
-        store = Store(self.clock, whole_seconds=self._whole_seconds)
+        store = Store(
+            self.clock, whole_seconds=self._whole_seconds, is_before_0_6_4=is_before_0_6_4
+        )
         sessions = Sessions(store, self.clock, rng)
         passwords = PasswordServer(
             speaks, seed=rng.randbytes(32), random=rng.randbytes, stretch=self._stretch

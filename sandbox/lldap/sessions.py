@@ -73,8 +73,9 @@ class Request:
 class Sessions:
     """Issues and verifies JWTs and refresh tokens. Callers must hold the `Lldap` server's lock.
 
-    A JWT contains the user's groups, so a change of privileges takes effect only when the user gets
-    a new JWT.
+    A JWT contains the user's groups, so a new privilege takes effect only with a new JWT. Before
+    0.6.4, that is also true of a lost privilege. From 0.6.4 on, lldap accepts only a JWT that its
+    database lists, and ignores the groups that the user has left since.
     """
 
     def __init__(self, store: Store, clock: Clock, rng: random.Random) -> None:
@@ -87,13 +88,15 @@ class Sessions:
     def restart(self) -> None:
         """Reload the set of revoked JWTs from the database, as lldap does when it starts.
 
-        The database keeps no tokens of deleted users, so their revoked JWTs are accepted again.
+        The database keeps no tokens of deleted users, so an lldap before 0.6.4 accepts their
+        revoked JWTs again.
         """
         records = self._store.state.tokens.values()
         self._logged_out = {token_id for each in records for token_id in each.logged_out}
 
-    def token(self, user_id: str) -> str:
-        """Issue a JWT for an existing user."""
+    def token(self, refresh_token: str) -> str:
+        """Issue a JWT for the owner of a valid refresh token."""
+        text, user_id = _split(refresh_token)
         now = int(self._clock.now().timestamp())
         token_id = str(uuid.UUID(bytes=self._rng.randbytes(16), version=4))
         claims = {
@@ -103,6 +106,8 @@ class Sessions:
             "user": user_id,
             "groups": self.groups(user_id),
         }
+        if not self._store.is_before_0_6_4:
+            claims["refresh_token_hash"] = _hashed(text)
         self._store.state.tokens.setdefault(user_id, Tokens()).issued.add(token_id)
         signed = f"{_encoded({'alg': 'HS512'})}.{_encoded(claims)}"
         return f"{signed}.{self._signature(signed)}"
@@ -111,22 +116,22 @@ class Sessions:
         """Issue a refresh token, which consists of a random string, a "+" and the user ID."""
         text = self._rng.randbytes(50).hex()
         tokens = self._store.state.tokens.setdefault(user_id, Tokens())
-        tokens.refresh_expiries[text] = self._clock.now().timestamp() + REFRESH_SECONDS
+        tokens.refresh_expiries[_hashed(text)] = self._clock.now().timestamp() + REFRESH_SECONDS
         return f"{text}+{user_id}"
 
     def refresh(self, refresh_token: str | None) -> str:
         """Issue a new JWT for the owner of a refresh token."""
         text, user_id = _split(refresh_token)
         tokens = self._store.state.tokens.get(user_id, Tokens())
-        if tokens.refresh_expiries.get(text, 0.0) < self._clock.now().timestamp():
+        if tokens.refresh_expiries.get(_hashed(text), 0.0) < self._clock.now().timestamp():
             raise DomainError(Kind.AUTHENTICATION, "Invalid refresh token")
-        return self.token(user_id)
+        return self.token(f"{text}+{user_id}")
 
     def log_out(self, refresh_token: str | None) -> None:
         """Revoke `refresh_token` and all JWTs of its user. Other refresh tokens stay valid."""
         text, user_id = _split(refresh_token)
         tokens = self._store.state.tokens.get(user_id, Tokens())
-        tokens.refresh_expiries.pop(text, None)
+        tokens.refresh_expiries.pop(_hashed(text), None)
         tokens.logged_out |= tokens.issued
         self._logged_out |= tokens.issued
 
@@ -151,7 +156,13 @@ class Sessions:
             raise TokenError("Expired JWT")
         if claims["jti"] in self._logged_out:
             raise TokenError("JWT was logged out")
-        return Caller.of(claims["user"], claims["groups"])
+        user_id = claims["user"]
+        if self._store.is_before_0_6_4:
+            return Caller.of(user_id, claims["groups"])
+        tokens = self._store.state.tokens.get(user_id, Tokens())
+        if claims["jti"] not in tokens.issued or claims["jti"] in tokens.logged_out:
+            raise TokenError("JWT was logged out")
+        return Caller.of(user_id, set(claims["groups"]).intersection(self.groups(user_id)))
 
     def _signature(self, signed: str) -> str:
         digest = hmac.digest(self._secret, signed.encode(), hashlib.sha512)
@@ -160,6 +171,10 @@ class Sessions:
 
 def _encoded(value: object) -> str:
     return base64.urlsafe_b64encode(orjson.dumps(value)).rstrip(b"=").decode()
+
+
+def _hashed(text: str) -> int:
+    return int.from_bytes(hashlib.blake2b(text.encode(), digest_size=8).digest())
 
 
 def _split(refresh_token: str | None) -> tuple[str, str]:

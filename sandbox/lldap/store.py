@@ -29,11 +29,11 @@ class Clock(Protocol):
 
 @dataclass(slots=True)
 class Tokens:
-    """The IDs of one user's JWTs, and that user's refresh tokens. Deleted with the user."""
+    """The IDs of one user's JWTs, and the hashes of the refresh tokens. Deleted with the user."""
 
     issued: set[str] = field(default_factory=set)
     logged_out: set[str] = field(default_factory=set)
-    refresh_expiries: dict[str, float] = field(default_factory=dict)
+    refresh_expiries: dict[int, float] = field(default_factory=dict)
 
 
 @dataclass(slots=True)
@@ -56,8 +56,11 @@ class Store:
     `whole_seconds`, dates are truncated as on MariaDB, so two changes can have the same date.
     """
 
-    def __init__(self, clock: Clock, *, whole_seconds: bool = False) -> None:
-        self._clock = clock
+    def __init__(
+        self, clock: Clock, *, whole_seconds: bool = False, is_before_0_6_4: bool = False
+    ) -> None:
+        self.is_before_0_6_4 = is_before_0_6_4
+        self.clock = clock
         self._whole_seconds = whole_seconds
         self._last = 0
         self.state = State()
@@ -115,9 +118,18 @@ class Store:
         return user.password if user else None
 
     def set_password(self, user_id: str, password: PasswordRecord) -> None:
-        """Store the user's OPAQUE password record, and update the user's modification dates."""
+        """Store the user's OPAQUE password record, and update the user's modification dates.
+
+        From 0.6.4 on, this deletes the user's tokens, and the password always gets a later date
+        than the previous password. With `whole_seconds`, that date can lie in the future.
+        """
         user = self.state.users.row(user_id)
         now = self.now()
+        if not self.is_before_0_6_4:
+            self.state.tokens.pop(user_id, None)
+            if self._whole_seconds:
+                before = datetime.datetime.fromisoformat(user.columns["password_modified_date"])
+                now = max(now, self._stored((before - _EPOCH) // _MICROSECOND * 1000 + 10**9))
         user.password = password
         user.columns |= {"modified_date": now, "password_modified_date": now}
 
@@ -167,7 +179,7 @@ class Store:
         Each result is at least two microseconds later than the previous result, even if the clock
         stands still.
         """
-        elapsed = (self._clock.now() - _EPOCH) // _MICROSECOND * 1000
+        elapsed = (self.clock.now() - _EPOCH) // _MICROSECOND * 1000
         self._last = max(elapsed, self._last + 2001)
         return self._last
 

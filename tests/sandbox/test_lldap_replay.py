@@ -51,7 +51,7 @@ class Replay:
     """A client that sends recorded requests to a sandbox lldap, with fresh tokens and keys."""
 
     def __init__(self):
-        self.lldap = new_lldap(FakeClock())
+        self.lldap = new_lldap(FakeClock(), is_before_0_6_4=True)
         self.tokens = {}
         self.caller = "admin"
         self.registration = None

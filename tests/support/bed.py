@@ -100,8 +100,9 @@ class Bed(Kubectl):
 
     With `installed=True`, the operator has only the permissions of its shipped Roles, and the API
     server enforces the shipped admission policies. With `whole_seconds=True`, lldap stores
-    timestamps without fractions of a second. `seed` seeds the random number generators. Other
-    keyword arguments set fields of the operator's `Settings`. The rest have the shipped defaults.
+    timestamps without fractions of a second. With `is_before_0_6_4=True`, lldap ends no
+    sessions by itself. `seed` seeds the random number generators. Other keyword arguments
+    set fields of the operator's `Settings`. The rest have the shipped defaults.
     """
 
     # The operator's requests appear under this name in lldap's log.
@@ -110,7 +111,9 @@ class Bed(Kubectl):
     installed = False
     has_policies = True  # Only applies if the bed is `installed`.
 
-    def __init__(self, *, seed=1, whole_seconds=False, installed=False, **settings):
+    def __init__(
+        self, *, seed=1, whole_seconds=False, is_before_0_6_4=False, installed=False, **settings
+    ):
         self.installed = installed
         self.clock = self.new_clock()
         self.random = random.Random(seed)
@@ -120,6 +123,7 @@ class Bed(Kubectl):
             self.clock,
             admin_password=ADMIN_PASSWORD,
             whole_seconds=whole_seconds,
+            is_before_0_6_4=is_before_0_6_4,
             rng=random.Random(seed),
             stretch=self.stretch,
         )
