@@ -6,6 +6,7 @@ from tests.support.docpages import DOCS, blocks
 
 _RESTORE = list(blocks(DOCS / "run/backup.md"))
 _STOLEN = list(blocks(DOCS / "run/stolen-login.md"))
+_OLDER = list(blocks(DOCS / "run/older-lldap.md"))
 
 
 class Step(NamedTuple):
@@ -20,9 +21,9 @@ def _text(found, words):
     return text
 
 
-def _step(words):
-    commands = _text(_STOLEN, words)
-    following = _STOLEN[[block.text for block in _STOLEN].index(commands) + 1]
+def _step(found, words):
+    commands = _text(found, words)
+    following = found[[block.text for block in found].index(commands) + 1]
     return Step(commands, following.text if following.language == "text" else "")
 
 
@@ -43,13 +44,22 @@ class BackupPage:
 class StolenLoginPage:
     """The blocks of docs/run/stolen-login.md."""
 
-    disable = _step('"disabled": true')
-    stop = _step("--replicas=0")
-    write_statements = _step("jwt_refresh_storage")
-    in_postgresql = _step("psql")
+    disable = _step(_STOLEN, '"disabled": true')
+    disable_without_waiting = Step(
+        disable.commands.partition("kubectl -n people wait")[0], disable.output.splitlines()[0]
+    )
+    disable_again = Step(disable.commands, disable.output.replace("patched", "patched…"))
+    replace_password = _step(_STOLEN, "patch secret")
+    list_access = _step(_STOLEN, "lldap-operator access")
+    enable = _step(_STOLEN, '"disabled": null')
+
+
+class OlderLldapPage:
+    """The blocks of docs/run/older-lldap.md, which end a stolen login in lldap's database."""
+
+    stop = _step(_OLDER, "--replicas=0")
+    write_statements = _step(_OLDER, "jwt_refresh_storage")
+    in_postgresql = _step(_OLDER, "psql")
     sqlite_pod = (DOCS / "examples/sqlite/sqlite-pod.yaml").read_text()
-    in_sqlite = _step("import sqlite3")
-    start = _step("--replicas=1")
-    replace_password = _step("patch secret")
-    list_access = _step("lldap-operator access")
-    enable = _step('"disabled": null')
+    in_sqlite = _step(_OLDER, "import sqlite3")
+    start = _step(_OLDER, "--replicas=1")

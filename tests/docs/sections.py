@@ -42,5 +42,7 @@ ON_A_CLUSTER = {
     )
 }
 
-(PATCH_SECRET,) = (e.text for e in blocks(DOCS / "run/settings.md") if "patch secret" in e.text)
-(CHECK_PASSWORD,) = (e.text for e in blocks(DOCS / "run/settings.md") if "annotate pods" in e.text)
+PATCH_SECRET, UPDATE_PODS, CHECK_PASSWORD = (
+    block.text for block in blocks(DOCS / "run/settings.md") if block.not_run
+)
+"""The three blocks of "Change the operator's password"."""

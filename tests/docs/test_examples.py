@@ -10,7 +10,7 @@ import yaml
 from controller.api import API_VERSION
 from controller.api.names import OPERATOR_ATTRIBUTES
 from sandbox.apiserver.app import ApiServer
-from tests.docs.recoveries import StolenLoginPage
+from tests.docs.recoveries import OlderLldapPage
 from tests.support.bed import Bed
 from tests.support.directory import Directory
 from tests.support.docpages import DOCS, ROOT, blocks, pages
@@ -202,8 +202,8 @@ def test_rotation_example_updates_lldap_password_when_secret_changes(bed):
 
 
 def test_commands_for_a_stolen_login_name_the_example_pod_and_its_volume():
-    pod = yaml.safe_load(StolenLoginPage.sqlite_pod)
+    pod = yaml.safe_load(OlderLldapPage.sqlite_pod)
     (mount,) = pod["spec"]["containers"][0]["volumeMounts"]
-    commands = StolenLoginPage.in_sqlite.commands
+    commands = OlderLldapPage.in_sqlite.commands
     assert "kubectl -n {namespace} exec -i {name} ".format(**pod["metadata"]) in commands
     assert f"file:{mount['mountPath']}/users.db" in commands

@@ -1,5 +1,5 @@
 # A temporary Pod that mounts lldap's volume, so that you can edit its SQLite database. Stop lldap
-# first, as docs/run/stolen-login.md says. The Pod meets the restricted Pod Security Standard, and
+# first, as docs/run/older-lldap.md says. The Pod meets the restricted Pod Security Standard, and
 # uses the SQLite library that comes with Python.
 apiVersion: v1
 kind: Pod

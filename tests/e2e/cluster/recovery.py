@@ -15,7 +15,7 @@ import yaml
 
 from tests.docs.household import START
 from tests.docs.readme import PASSWORD, edit_settings, follow_default_route
-from tests.docs.recoveries import BackupPage, StolenLoginPage
+from tests.docs.recoveries import BackupPage, OlderLldapPage, StolenLoginPage
 from tests.docs.sections import (
     CHECK_PASSWORD,
     CREATE_USER,
@@ -24,6 +24,7 @@ from tests.docs.sections import (
     PATCH_SECRET,
     QUICK_START,
     README,
+    UPDATE_PODS,
     WITH_HELM,
 )
 from tests.e2e.cluster.installation import IMAGE, NAME, Installation
@@ -167,16 +168,16 @@ class Drill:
 
     def _change_operators_password(self):
         """Change the password, first with a typo. Return the seconds until the typo's Warning."""
-        self._lldap.set_password(OPERATOR, NEW_PASSWORD)
-        self._lldap = Lldap(self._place, NEW_PASSWORD, OPERATOR)
         self._reader.type(f"exec <<< mistyped\n{PATCH_SECRET}")
-        annotate = CHECK_PASSWORD.partition("sleep")[0]
-        self._reader.type(annotate)
+        self._reader.type(UPDATE_PODS.partition("sleep")[0])
         noticed = wait(lambda: self._has_event("LoginRefused"), "the typo is reported", 30, 1.0)
-        assert "WRONG" in self._reader.type(CHECK_PASSWORD, code=1)
+        assert "WRONG" in self._reader.type(UPDATE_PODS + CHECK_PASSWORD, code=1)
         self._reader.type(StolenLoginPage.disable.commands.replace("dana", "pat"))
         assert not self._lldap.login("pat", "password of pat")
         self._reader.type(f"exec <<< {shlex.quote(NEW_PASSWORD)}\n{PATCH_SECRET}")
+        self._reader.type(UPDATE_PODS)
+        self._lldap.set_password(OPERATOR, NEW_PASSWORD)
+        self._lldap = Lldap(self._place, NEW_PASSWORD, OPERATOR)
         self._reader.type(CHECK_PASSWORD)
         wait(lambda: self._has_event("LoginRenewed"), "the new password is confirmed", 30, 1.0)
         return noticed
@@ -185,16 +186,13 @@ class Drill:
         return self._place.get("events", "-A", f"--field-selector=reason={reason}")["items"]
 
     def _end_stolen_login(self):
-        page = StolenLoginPage
-        self._terminal.run(page.disable)
-        self._terminal.run(page.stop)
-        self._remove_logins()
-        self._terminal.run(page.start)
+        self._terminal.run(StolenLoginPage.disable)
+        assert self._thief.ways_in() == set()
         self._give_account_back()
 
     def _remove_logins(self):
-        self._terminal.run(StolenLoginPage.write_statements)
-        said = self._terminal.run(StolenLoginPage.in_postgresql)
+        self._terminal.run(OlderLldapPage.write_statements)
+        said = self._terminal.run(OlderLldapPage.in_postgresql)
         assert not said.startswith("DELETE 0"), "the database had no refresh token of the thief"
 
     def _give_account_back(self):
@@ -258,11 +256,12 @@ class Drill:
     def _restore_older_backup(self, backup):
         self._restore(backup, BackupPage.revert_password)
         self._restore(backup, BackupPage.restore_database)
+        self._terminal.run(StolenLoginPage.disable_without_waiting)
         self._remove_logins()
         self._restore(backup, BackupPage.start_lldap)
         self._lldap = Lldap(self._place, self._first_password, OPERATOR)
         assert self._thief.ways_in() == set()
-        self._terminal.run(StolenLoginPage.disable)
+        self._terminal.run(StolenLoginPage.disable_again)
         self._give_account_back()
         self._back_up()
 
@@ -321,7 +320,7 @@ class Recoveries:
         thief = Thief(self._place)
         thief.ways_in()
         assert thief.ways_in() == EVERY_WAY
-        page = StolenLoginPage
+        page = OlderLldapPage
         with tempfile.TemporaryDirectory() as home:
             terminal = Terminal(self._place, Path(home))
             # The cluster cannot pull images. The operator's image is built on the page's image.

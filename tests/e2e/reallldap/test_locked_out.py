@@ -10,7 +10,8 @@ from lldap import Credentials, Session
 from lldap.passwords import OwnCredentials, Passwords
 from tests.docs.sections import PATCH_SECRET
 from tests.e2e.reallldap.bed import LldapAdmin, RealLldapBed, hang_up
-from tests.e2e.reallldap.servers import NEWEST, LldapProcess, needs_newest
+from tests.e2e.reallldap.servers import NEWEST, LldapProcess, is_before_0_6_4, needs_newest
+from tests.e2e.reallldap.sql import run_sql
 from tests.support import docsetups
 from tests.support.access import password_in
 from tests.support.docpages import DOCS, blocks
@@ -86,6 +87,13 @@ class OperatorLoginBed(RealLldapBed):
         for name in ("carol", "app"):
             assert self.login(name, password_in(self, f"{name}-password")) == 200
 
+    def check_that_a_lock_out_works(self, name):
+        password = password_in(self, f"{name}-password")
+        self.merge(USER, name, {"spec": {"disabled": True}})
+        self.run(3)
+        assert self.ready(USER, name) == ("True", "Disabled")
+        assert self.login(name, password) == 401
+
 
 @pytest.fixture
 def site(tmp_path, monkeypatch):
@@ -132,11 +140,11 @@ def test_deleted_operator_account_can_be_recreated_after_forced_admin_password_r
 
 
 def test_rescue_admin_can_recreate_deleted_operator_account_when_no_admin_is_left(site):
-    # This session's token keeps its admin privileges after the account has left lldap_admin.
-    browser = LldapAdmin(site)
     site.user("admin", groups=[])
     site.run(3)
-    browser.delete_user("kubernetes")
+    # No admin is left who could delete the account in the web UI.
+    deletion = "PRAGMA foreign_keys = ON; DELETE FROM users WHERE user_id = 'kubernetes';"
+    run_sql(site.server.database_url, deletion)
     site.check_that_the_message_leads_to_the_page()
     site.server.restart(**site.variables(RESCUE))
     site.create_operators_account(LldapAdmin(site, "rescue", OPERATORS))
@@ -159,9 +167,24 @@ def test_patching_secret_with_new_password_restores_operator_login_and_keeps_has
     site.check_that_the_operator_works()
 
 
-def test_mistyped_password_is_reported_and_stops_no_lock_out_even_after_lldap_restarts(site):
+def test_changing_secret_before_lldap_delays_no_lock_out(site):
+    """Follow the manual so slowly that the refused logins reach their longest pause."""
+    site.check_that_the_operator_works()
+    browser = LldapAdmin(site)
+    site.shell.typed = MINE
+    site.type(PATCH_SECRET)
+    site.run(300, step=20)
+    assert "LoginRefused" in site.events.reasons()
+    site.check_that_a_lock_out_works("carol")
+
+    site.set_password(browser, "kubernetes", MINE)
+    site.check_that_a_lock_out_works("app")
+    site.run(120, step=20)
+    assert "LoginRenewed" in site.events.reasons()
+
+
+def test_password_mistyped_in_secret_stops_no_lock_out_even_after_lldap_restarts(site):
     site.shell.typed = "mistyped"
-    site.set_password(LldapAdmin(site), "kubernetes", MINE)
     site.type(PATCH_SECRET)
     site.run(5)
     assert "LoginRefused" in site.events.reasons()
@@ -169,11 +192,20 @@ def test_mistyped_password_is_reported_and_stops_no_lock_out_even_after_lldap_re
     site.run(10)
     site.server.restart()
     site.check_that_the_operator_works()
-    password = password_in(site, "carol-password")
-    site.merge(USER, "carol", {"spec": {"disabled": True}})
-    site.run(3)
-    assert site.ready(USER, "carol") == ("True", "Disabled")
-    assert site.login("carol", password) == 401
+    site.check_that_a_lock_out_works("carol")
+
+
+def test_password_mistyped_in_lldap_stops_operator_from_0_6_4_on_until_it_is_set_again(site):
+    site.shell.typed = MINE
+    site.type(PATCH_SECRET)
+    site.run(5)
+    site.set_password(LldapAdmin(site), "kubernetes", "mistyped")
+    if is_before_0_6_4(NEWEST):
+        site.check_that_the_operator_works()
+    else:
+        site.check_that_the_message_leads_to_the_page()
+    site.set_password(LldapAdmin(site), "kubernetes", MINE)
+    site.check_that_the_operator_works()
 
 
 def test_forced_reset_gives_operators_account_the_password_in_the_secret(site):

@@ -1,7 +1,7 @@
 """Tests on a real lldap that the manual's steps for a stolen password end the intruder's access.
 
-The steps are read from docs/run/stolen-login.md, and run with kubectl. After each step, if lldap is
-running, a second client uses all its tokens and passwords to get more.
+The steps are read from docs/run/stolen-login.md and docs/run/older-lldap.md, and run with kubectl.
+After each step, if lldap is running, a second client uses all its tokens and passwords to get more.
 """
 
 import json
@@ -11,9 +11,15 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from tests.docs.recoveries import StolenLoginPage
+from tests.docs.recoveries import OlderLldapPage, StolenLoginPage
 from tests.e2e.reallldap.bed import LldapAdmin, RealLldapBed, hang_up
-from tests.e2e.reallldap.servers import SERVERS, VERSIONS, LldapProcess, needs_servers
+from tests.e2e.reallldap.servers import (
+    SERVERS,
+    VERSIONS,
+    LldapProcess,
+    is_before_0_6_4,
+    needs_servers,
+)
 from tests.e2e.reallldap.sql import run_sql
 from tests.support import docsetups
 from tests.support.docshell import shows
@@ -27,6 +33,9 @@ STOLEN = "the stolen password"
 CHOSEN = "the second client's password"
 OTHER_ADDRESS = "second-client@example.net"
 RESET = "lldap-operator.lukidoescode.com/reset-password-at"
+EVERY_WAY = {"token", "refresh token", "password"}
+CURRENT = [name for name in SERVERS if not is_before_0_6_4(name)]
+OLDER = [name for name in SERVERS if is_before_0_6_4(name)]
 
 
 class SecondClient:
@@ -141,14 +150,14 @@ class StolenLoginBed(RealLldapBed):
         return output.rstrip("\n").rpartition("\n")[2]
 
     def remove_logins(self):
-        """Do step 3, with a username whose case differs from lldap's."""
-        step = StolenLoginPage.write_statements
+        """Run the SQL statements, with a username whose case differs from lldap's."""
+        step = OlderLldapPage.write_statements
         step = step._replace(commands=step.commands.replace("=dana", "=Dana"))
         self.follow(step, meanwhile=lambda: None)
         run_sql(self.server.database_url, (self.shell.folder / "end-logins.sql").read_text())
 
     def give_account_back(self):
-        """Do steps 5 and 6, and return the printed password."""
+        """Do steps 2 and 3, and return the printed password."""
         if self.policy != "GenerateOnce":
             self.follow(StolenLoginPage.replace_password)
         password = self.follow(StolenLoginPage.enable)
@@ -157,13 +166,50 @@ class StolenLoginBed(RealLldapBed):
             self.run(3)
         return password
 
+    def back_up(self, stack):
+        """Return a copy of lldap's SQLite database, which lasts until `stack` closes."""
+        backup = stack.enter_context(closing(sqlite3.connect(":memory:")))
+        with self._open_database() as database:
+            database.backup(backup)
+        return backup
 
-@pytest.mark.parametrize(
-    ("name", "policy", "is_for_one_admin"),
-    [(name, "GenerateOnce", True) for name in SERVERS]
-    + [(name, policy, False) for name in VERSIONS[-1:] for policy in ("Manage", "InitialOnly")],
-)
-def test_documented_steps_end_all_access_gained_with_stolen_password(
+    def stop_and_restore(self, backup):
+        self.server.stop()
+        with self._open_database() as database:
+            backup.backup(database)
+
+    def start_with_new_jwt_secret(self):
+        self.server.restart(JWT_SECRET="the secret after the restore")
+        self.web_ui = LldapAdmin(self)
+
+    def _open_database(self):
+        return closing(sqlite3.connect(urlsplit(self.server.database_url).path))
+
+
+def on_sqlite(names):
+    return [name for name in names if name in VERSIONS]
+
+
+def cases(names):
+    """Return an admin on each of the servers, and the other policies on one of them."""
+    return [(name, "GenerateOnce", True) for name in names] + [
+        (name, policy, False)
+        for name in on_sqlite(names)[-1:]
+        for policy in ("Manage", "InitialOnly")
+    ]
+
+
+def assert_only_dana_gets_the_account_back(site, client, uuid, rights):
+    assert client.use_access() == set()
+    password = site.give_account_back()
+    assert client.use_access() == set()
+    assert log_in(site.lldap, "dana", password).rights() == rights
+    assert site.web_ui.identities()["dana"] == uuid
+    assert site.web_ui.session.attributes("dana")["mail"] == ["dana@example.org"]
+
+
+@pytest.mark.parametrize(("name", "policy", "is_for_one_admin"), cases(CURRENT))
+def test_documented_steps_end_stolen_login_while_lldap_runs(
     name, policy, is_for_one_admin, tmp_path
 ):
     with ExitStack() as stack:
@@ -171,33 +217,91 @@ def test_documented_steps_end_all_access_gained_with_stolen_password(
         uuid = site.web_ui.identities()["dana"]
         rights = log_in(site.lldap, "dana", STOLEN).rights()
         assert (rights == "admin") == is_for_one_admin
+        client = SecondClient(site, site.server)
+        assert client.use_access() == EVERY_WAY
+
+        site.follow(StolenLoginPage.disable)
+        assert_only_dana_gets_the_account_back(site, client, uuid, rights)
+
+
+@pytest.mark.parametrize(("name", "policy", "is_for_one_admin"), cases(OLDER))
+def test_stolen_login_on_older_lldap_outlasts_disabling_but_not_the_sql_statements(
+    name, policy, is_for_one_admin, tmp_path
+):
+    with ExitStack() as stack:
+        site = StolenLoginBed(stack, tmp_path, name, policy, is_for_one_admin=is_for_one_admin)
+        uuid = site.web_ui.identities()["dana"]
+        rights = log_in(site.lldap, "dana", STOLEN).rights()
+        assert (rights == "admin") == is_for_one_admin
+        client = SecondClient(site, site.server)
+        assert client.use_access() == EVERY_WAY
 
         # The operator gets no time to undo the client's changes before lldap stops.
-        client = SecondClient(site, site.server)
-        assert client.use_access() == {"token", "refresh token", "password"}
         site.follow(StolenLoginPage.disable)
         assert client.use_access() == {"refresh token", "reset link"}
         site.server.stop()
         site.remove_logins()
         site.server.restart()
+        assert_only_dana_gets_the_account_back(site, client, uuid, rights)
+
+
+@pytest.mark.parametrize("name", SERVERS)
+def test_sql_statements_end_stolen_login_without_the_operator(name, tmp_path):
+    with ExitStack() as stack:
+        site = StolenLoginBed(stack, tmp_path, name, "GenerateOnce", is_for_one_admin=True)
+        client = SecondClient(site, site.server)
+        assert client.use_access() == EVERY_WAY
+        site.server.stop()
+        site.remove_logins()
+        site.server.restart()
         assert client.use_access() == set()
-        password = site.give_account_back()
+
+
+@pytest.mark.parametrize("name", on_sqlite(CURRENT))
+def test_steps_in_web_ui_end_stolen_login_without_the_operator(name, tmp_path):
+    """Follow the runbook LldapOperatorLockOutFails, while the client acts between two steps."""
+    with ExitStack() as stack:
+        site = StolenLoginBed(stack, tmp_path, name, "Manage", is_for_one_admin=False)
+        admin = site.web_ui.session
+        client = SecondClient(site, site.server)
+        assert admin.update_user("dana", email="dana@disabled.invalid") == ""
+        assert client.use_access() == EVERY_WAY
+        site.set_password(admin, "a password that the client does not know")
+        assert admin.attributes("dana")["mail"] == [OTHER_ADDRESS]
+        assert client.use_access() == {"mailbox"}
+
+        # The changed address makes the admin repeat the steps.
+        assert admin.update_user("dana", email="dana@disabled.invalid") == ""
+        site.set_password(admin, "another password that the client does not know")
         assert client.use_access() == set()
 
-        assert log_in(site.lldap, "dana", password).rights() == rights
-        assert site.web_ui.identities()["dana"] == uuid
-        assert site.web_ui.session.attributes("dana")["mail"] == ["dana@example.org"]
 
-
-@pytest.mark.parametrize("name", VERSIONS[-1:])
+@pytest.mark.parametrize("name", on_sqlite(CURRENT))
 def test_documented_steps_end_stolen_login_again_after_restore_of_older_database(name, tmp_path):
     with ExitStack() as stack:
         site = StolenLoginBed(stack, tmp_path, name, "GenerateOnce", is_for_one_admin=True)
-        path = urlsplit(site.server.database_url).path
-        backup = stack.enter_context(closing(sqlite3.connect(":memory:")))
+        uuid = site.web_ui.identities()["dana"]
         client = SecondClient(site, site.server)
-        with closing(sqlite3.connect(path)) as database:
-            database.backup(backup)
+        backup = site.back_up(stack)
+        site.follow(StolenLoginPage.disable)
+        site.give_account_back()
+
+        site.stop_and_restore(backup)
+        site.follow(StolenLoginPage.disable_without_waiting)
+        site.start_with_new_jwt_secret()
+        assert client.use_access() == {"refresh token", "password"}, "the page names this gap"
+        site.run(20, step=5)
+        site.follow(StolenLoginPage.disable_again)
+        assert_only_dana_gets_the_account_back(site, client, uuid, "admin")
+
+
+@pytest.mark.parametrize("name", on_sqlite(SERVERS))
+def test_sql_statements_and_new_jwt_secret_leave_no_gap_after_restore(name, tmp_path):
+    with ExitStack() as stack:
+        site = StolenLoginBed(stack, tmp_path, name, "GenerateOnce", is_for_one_admin=True)
+        uuid = site.web_ui.identities()["dana"]
+        client = SecondClient(site, site.server)
+        backup = site.back_up(stack)
         later_login = log_in(site.lldap, "dana", STOLEN)
         site.follow(StolenLoginPage.disable)
         site.server.stop()
@@ -206,19 +310,16 @@ def test_documented_steps_end_stolen_login_again_after_restore_of_older_database
         site.give_account_back()
         assert later_login.rights() == "none"
 
-        site.server.stop()
-        with closing(sqlite3.connect(path)) as database:
-            backup.backup(database)
+        site.stop_and_restore(backup)
+        site.follow(StolenLoginPage.disable_without_waiting)
         site.remove_logins()
         site.server.restart()
-        assert later_login.rights() == "admin", "the page's new JWT secret is not needed"
-        site.server.restart(JWT_SECRET="the secret after the restore")
-        site.web_ui = LldapAdmin(site)
+        # An older lldap accepts a token that its database does not list.
+        assert later_login.rights() == ("admin" if is_before_0_6_4(name) else "none")
+        site.start_with_new_jwt_secret()
         assert later_login.rights() == "none"
         assert client.use_access() == set()
 
         site.run(20, step=5)
-        site.follow(StolenLoginPage.disable)
-        password = site.give_account_back()
-        assert client.use_access() == set()
-        assert log_in(site.lldap, "dana", password).rights() == "admin"
+        site.follow(StolenLoginPage.disable_again)
+        assert_only_dana_gets_the_account_back(site, client, uuid, "admin")
