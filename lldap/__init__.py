@@ -54,6 +54,7 @@ from lldap.models import (
     GroupWithMembers,
     Schema,
     Target,
+    UnknownType,
     User,
 )
 from lldap.operations import Client
@@ -102,6 +103,7 @@ __all__ = [
     "Unclassified",
     "UniqueViolation",
     "UnknownAttribute",
+    "UnknownType",
     "Unsupported",
     "User",
 ]

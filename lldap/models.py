@@ -35,6 +35,13 @@ class AttributeType(enum.Enum):
     DATE_TIME = "DATE_TIME"
 
 
+@dataclass(frozen=True, slots=True)
+class UnknownType:
+    """An attribute type that a later lldap has added. `value` is its name, such as BOOLEAN."""
+
+    value: str
+
+
 class Digest(str):  # noqa: SLOT000 - `size` has a default, which a slot cannot have
     """The SHA-256 hash that replaces an attribute value longer than LARGE_VALUE.
 
@@ -222,12 +229,24 @@ class AttributeSchema:
     """Describes an attribute: its name, its type, and who may see or edit it."""
 
     name: str
-    attribute_type: AttributeType
+    attribute_type: AttributeType | UnknownType
     is_list: bool = False
     is_visible: bool = False
     is_editable: bool = False
     is_hardcoded: bool = False
     is_readonly: bool = False
+
+    @property
+    def why_unwritable(self) -> str:
+        """Why the operator must not set, remove or delete this attribute, or "" if it may.
+
+        The text continues a sentence that begins with the attribute. It comes from lldap's schema
+        and not from a list of names, so it also covers the attributes that a later lldap adds.
+        """
+        if isinstance(self.attribute_type, UnknownType):
+            name = self.attribute_type.value
+            return f"has the type {name}, which this release of the operator does not know"
+        return "is read-only in lldap" if self.is_readonly else ""
 
 
 @dataclass(frozen=True, slots=True)

@@ -6,7 +6,8 @@ and, because of garbage collection, five times as long.
 
 A GraphQL response has its fields in the order of the query, so the sequence of keys identifies the
 type of a JSON object. An object with other keys stays a dict, and code that expects a model rejects
-it.
+it. A later lldap cannot cause that by adding a field, because GraphQL returns only the fields that
+a query names.
 """
 
 import json
@@ -29,6 +30,7 @@ from lldap.models import (
     GroupWithMembers,
     Schema,
     Target,
+    UnknownType,
     User,
     short,
 )
@@ -272,7 +274,7 @@ class _Reader:
         name, attribute_type, *flags = values
         return AttributeSchema(
             sys.intern(attribute_key(_text(name))),
-            AttributeType(attribute_type),
+            _attribute_type(attribute_type),
             *[_flag(value) for value in flags],
         )
 
@@ -309,6 +311,14 @@ def _date(raw: object) -> str:
     """Replace a date's trailing Z with +00:00, so that it compares equal to dates in attributes."""
     text = _text(raw)
     return f"{text[:-1]}+00:00" if text.endswith("Z") else text
+
+
+def _attribute_type(raw: object) -> AttributeType | UnknownType:
+    """Parse an attribute's type. One that a later lldap has added must not fail the whole read."""
+    name = _text(raw)
+    if not name.isidentifier():
+        raise ValueError
+    return AttributeType.__members__.get(name) or UnknownType(name)
 
 
 def _number(raw: object) -> int:

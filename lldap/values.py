@@ -15,7 +15,7 @@ from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
 from lldap.errors import InvalidValue
-from lldap.models import AttributeSchema, AttributeType, Digest, short
+from lldap.models import AttributeSchema, AttributeType, Digest, UnknownType, short
 
 
 class Instant(NamedTuple):
@@ -48,8 +48,11 @@ def parse(schema: AttributeSchema, values: Sequence[str]) -> Value | None:
     """Parse an attribute's `values` as lldap would, but return None for a single empty string.
 
     Since lldap 0.6.2, updateUser treats a single empty string as unset, even for a list attribute.
-    Raises InvalidValue if the values do not fit the attribute's type or number of values.
+    Raises InvalidValue if the values do not fit the attribute's type or number of values, or if
+    the type is unknown.
     """
+    if isinstance(schema.attribute_type, UnknownType):
+        raise InvalidValue(schema.name, schema.why_unwritable)
     if list(values) == [""]:
         return None
     if not schema.is_list and len(values) != 1:

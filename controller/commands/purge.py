@@ -242,6 +242,9 @@ class Purge:
         try:
             self._raise_if_lldap_failed()
             found = self._client.read_directory()
+            live = found.schema.of(target).get(name)
+            if live and live.why_unwritable:
+                return True
             others = (
                 each
                 for each in (found.users if target is Target.USER else found.groups)

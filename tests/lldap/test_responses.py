@@ -18,6 +18,7 @@ from lldap import (
     LldapError,
     NotFound,
     Unclassified,
+    UnknownType,
     User,
 )
 from lldap.models import Digest
@@ -124,8 +125,9 @@ def well_typed(value):
     match value:
         case Directory():
             schema = [*value.schema.user.values(), *value.schema.group.values()]
+            entries = [*value.users, *value.groups]
             kinds = {type(each.attribute_type) for each in schema}
-            return kinds <= {AttributeType} and all(map(well_typed, [*value.users, *value.groups]))
+            return kinds <= {AttributeType, UnknownType} and all(map(well_typed, entries))
         case User():
             texts = [value.id, value.email, value.display_name, value.uuid]
             return well_typed(texts) and well_typed(value.attributes)
@@ -181,6 +183,17 @@ def test_random_response_from_auth_endpoint_yields_dict_or_lldap_error(body, sta
     )
     assert isinstance(found, dict | LldapError)
     assert isinstance(found, LldapError) or status == 200
+
+
+def test_schema_keeps_name_of_unknown_type_but_rejects_text_that_is_no_name():
+    def read(kind):
+        listed = {"attributes": [{**ATTRIBUTE, "attributeType": kind}]}
+        data = {"schema": {"userSchema": listed, "groupSchema": listed}}
+        return outcome_of(Answer(200, "", orjson.dumps({"data": data})), Client.schema)
+
+    assert read("BOOLEAN").user["mail"].attribute_type == UnknownType("BOOLEAN")
+    assert read("STRING").user["mail"].attribute_type is AttributeType.STRING
+    assert all(isinstance(read(kind), BadAnswer) for kind in ("", "two\nlines", None))
 
 
 def test_user_lookup_raises_when_attribute_value_is_string_instead_of_list():

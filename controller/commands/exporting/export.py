@@ -326,6 +326,12 @@ def _with_attributes(directory: Directory, selection: Selection, report: Report)
     patterns = map(attribute_key, selection.attributes)
     names = _matching("attribute", names, patterns, report, omitted=omitted)
     schema = _only(schema, lambda attribute: attribute.name in names)
+    for target in Target:
+        for name, attribute in schema.of(target).items():
+            if why := attribute.why_unwritable:
+                label = f"attribute {quoted(name)} of {target.name.lower()}s"
+                report.note(f"{label} is skipped, because it {why}. Its values stay in lldap")
+    schema = _only(schema, lambda attribute: not attribute.why_unwritable)
     users = [
         replace(each, attributes=_declarable(each, schema.user, report)) for each in directory.users
     ]

@@ -16,7 +16,6 @@ from controller.api import (
     LLDAP_MEMBERSHIP,
     LLDAP_USER,
     MAX_GROUPS,
-    AttributeType,
     DeletionPolicy,
     Kind,
     PasswordPolicy,
@@ -37,6 +36,7 @@ from controller.kubernetes.cache import attribute_index_key, names_in, targets_o
 from controller.login.record import GENERATING
 from controller.ownership.entries import Entry, kind_of, name_of, virtual_name
 from controller.ownership.formerowner import former_emails
+from controller.reconcilers.entry.attributes import type_name
 from lldap import Attributes, AttributeSchema, Directory, GroupWithMembers, Target, User
 from lldap.names import BUILT_IN_GROUPS, LLDAP_ADMIN, group_key, member_of_problem
 
@@ -464,7 +464,7 @@ def _how_to_keep_closed(group: str, members: list[str]) -> str:
 def _schema_spec(target: Target, attribute: AttributeSchema) -> dict[str, Any]:
     return {
         "attributeName": attribute.name,
-        "attributeType": AttributeType[attribute.attribute_type.name].value,
+        "attributeType": type_name(attribute.attribute_type),
         "target": ApiTarget[target.name].value,
         "isList": attribute.is_list,
         "isVisible": attribute.is_visible,

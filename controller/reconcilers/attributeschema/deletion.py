@@ -219,7 +219,7 @@ class AttributeSchemaDeletion:
         `entry` is an account or group in the recycle bin. The attribute stays if an object that is
         not in dry-run declares it again with the same type and flags. It also stays while an
         account or group with a value is outside the recycle bin, or is still within its deletion
-        delay.
+        delay. An unwritable attribute stays, because no object can have declared it.
         """
         target = Target.USER if isinstance(entry, User) else Target.GROUP
         state = recycle_state(entry)
@@ -228,6 +228,7 @@ class AttributeSchemaDeletion:
             live = self.directory.mirror.attribute(lldap_target(target), name)
             return (
                 live is not None
+                and not live.why_unwritable
                 and not any(declares(each, live) for each in self.cache.schemas(target, name))
                 and all(map(is_past_delay, self._holding(target, name)))
             )

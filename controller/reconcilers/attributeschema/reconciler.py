@@ -110,6 +110,12 @@ class AttributeSchemaReconciler:
         self, resource: Resource, spec: AttributeSchemaSpec, live: AttributeSchema
     ) -> Outcome:
         wanted = shape_of(spec)
+        if why := live.why_unwritable:
+            raise fail(
+                Reason.SCHEMA_MISMATCH,
+                f"{label(spec)} {why}. Delete this object, which leaves the attribute and its "
+                "values in lldap",
+            )
         if live != wanted:
             raise fail(
                 Reason.SCHEMA_MISMATCH,

@@ -19,7 +19,7 @@ from controller.kubernetes.resource import is_suspended
 from controller.ownership.entries import Entry, lldap_name_of
 from controller.ownership.status import OwnershipStatus
 from lldap import Attributes as LiveAttributes
-from lldap import AttributeSchema, InvalidValue, Mirror
+from lldap import AttributeSchema, InvalidValue, Mirror, UnknownType
 from lldap import AttributeType as LldapAttributeType
 from lldap import Target as LldapTarget
 from lldap.values import equal, parse
@@ -30,8 +30,10 @@ def lldap_target(target: Target) -> LldapTarget:
     return LldapTarget[target.name]
 
 
-def type_name(attribute_type: LldapAttributeType) -> str:
-    """Return the value of `spec.attributeType` that corresponds to an lldap attribute type."""
+def type_name(attribute_type: LldapAttributeType | UnknownType) -> str:
+    """Return the value of `spec.attributeType` for an lldap type, or else lldap's name for it."""
+    if isinstance(attribute_type, UnknownType):
+        return attribute_type.value
     return AttributeType[attribute_type.name].value
 
 
@@ -76,6 +78,8 @@ class DesiredAttributes:
 
     They are kept here because the schema in the mirror can change during a reconcile.
     """
+    unwritable: Mapping[str, str] = field(default_factory=dict)
+    """The attributes that the operator cannot write, each with its `why_unwritable`."""
     invalid: ReasonedError | None = None
     """The error for the first value that was found to be invalid, or None if none was found.
 
@@ -110,7 +114,14 @@ class DesiredAttributes:
             raise self.invalid
 
     def raise_if_schema_missing(self, label: str) -> None:
-        """Raise DependencyNotReady if an attribute has to wait for its schema."""
+        """Raise DependencyNotReady if an attribute is unwritable or has to wait for its schema."""
+        if self.unwritable:
+            name, why = min(self.unwritable.items())
+            raise fail(
+                Reason.DEPENDENCY_NOT_READY,
+                f"the attribute {name} of {label} {why}. Remove it from spec.attributes, which "
+                "leaves its value in lldap unchanged",
+            )
         if self.missing:
             raise fail(
                 Reason.DEPENDENCY_NOT_READY,
@@ -152,9 +163,13 @@ class AttributeResolver:
         schemas: dict[str, AttributeSchema] = {}
         cleared: set[str] = set()
         missing: dict[str, str] = {}
+        unwritable: dict[str, str] = {}
         for name, texts in attributes.items():
-            schema = self._usable(target, name)
-            if schema is not None and _is_empty(schema, texts):
+            live = self._mirror.attribute(lldap_target(target), name)
+            schema = live if live and self._is_usable(target, live) else None
+            if live and (why := live.why_unwritable):
+                unwritable[name] = why
+            elif schema is not None and _is_empty(schema, texts):
                 cleared.add(name)
             elif schema is not None and (
                 self._accepts_new_holders(target, schema)
@@ -164,7 +179,7 @@ class AttributeResolver:
                 schemas[name] = schema
             else:
                 missing[name] = self._advice(target, name)
-        return DesiredAttributes(values, frozenset(cleared), missing, schemas)
+        return DesiredAttributes(values, frozenset(cleared), missing, schemas, unwritable)
 
     def _accepts_new_holders(self, target: Target, live: AttributeSchema) -> bool:
         """Return whether an account or group that has no value for the attribute may get one.
@@ -232,12 +247,10 @@ class AttributeResolver:
             return f"LldapAttributeSchema {key} has target {other}: create another one {create}"
         return f"Create each missing schema {create}"
 
-    def _usable(self, target: Target, name: str) -> AttributeSchema | None:
-        live = self._mirror.attribute(lldap_target(target), name)
-        if live is None or live.is_hardcoded or not self._required:
-            return live
-        declared = (declares(each, live) for each in self._cache.schemas(target, name))
-        return live if any(declared) else None
+    def _is_usable(self, target: Target, live: AttributeSchema) -> bool:
+        if live.is_hardcoded or not self._required:
+            return True
+        return any(declares(each, live) for each in self._cache.schemas(target, live.name))
 
     def may_have_appeared(self, desired: DesiredAttributes) -> bool:
         """Return whether lldap's schema should be read again to look for a missing attribute.

@@ -56,6 +56,7 @@ class EntryContext(Generic[S]):
 
     fields: ClassVar[Mapping[str, str]]
     required_field: ClassVar[str]
+    target: ClassVar[Target]
     built_in: ClassVar[frozenset[str]]
 
     resource: Resource
@@ -137,7 +138,7 @@ class EntryContext(Generic[S]):
     @property
     def managed_attributes(self) -> frozenset[str]:
         """The attributes that the object set earlier and may still change, by their lldap names."""
-        names = self._attributes_in(self.before or frozenset()) - self.built_in - {PASSWORD}
+        names = self._removable_in(self.before or frozenset())
         return names and names - self.unmanaged_attributes
 
     @property
@@ -186,10 +187,7 @@ class EntryContext(Generic[S]):
                 spec_value = ""
             if spec_value is not None and spec_value != getattr(live, python):
                 fields[python] = spec_value
-        attributes = self._attributes_in(managed)
-        # Never remove an attribute in `built_in`, such as the owner attribute. `spec.attributes`
-        # cannot set them, but an edited `status.managed` could list them.
-        return Update(fields, *self.desired.changes(live.attributes, attributes - self.built_in))
+        return Update(fields, *self.desired.changes(live.attributes, self._removable_in(managed)))
 
     def dropped(self, managed: frozenset[str]) -> Update:
         """Return an update that clears the values named in `managed` but no longer in the spec.
@@ -203,13 +201,14 @@ class EntryContext(Generic[S]):
             for name, python in self.fields.items()
             if name in gone and self._spec_value(name) is None and getattr(live, python)
         }
-        names = self._attributes_in(gone)
-        return Update(fields, remove=tuple(sorted(live.attributes.keys() & names - self.built_in)))
+        names = live.attributes.keys() & self._removable_in(gone)
+        return Update(fields, remove=tuple(sorted(names)))
 
     def populated_fields(self, live: User | Group) -> frozenset[str]:
         """Return the fields and attributes that have a value in lldap and that a spec can set."""
         fields = [name for name, python in self.fields.items() if getattr(live, python)]
-        return self._managed(live.attributes.keys() - self.built_in).union(fields)
+        attributes = self._removable_in(self._managed(live.attributes))
+        return self._managed(attributes).union(fields)
 
     def _spec_value(self, name: str) -> str | None:
         value: str | None = getattr(self.spec, self.fields[name])
@@ -218,6 +217,20 @@ class EntryContext(Generic[S]):
     def _attributes_in(self, managed: frozenset[str]) -> frozenset[str]:
         """Return the lldap names of the attributes among names in the form of `status.managed`."""
         return frozenset(name.removeprefix(_ATTRIBUTE) for name in managed.difference(self.fields))
+
+    def _removable_in(self, managed: frozenset[str]) -> frozenset[str]:
+        """Return the lldap names of the attributes in `managed` that the operator may remove.
+
+        `spec.attributes` cannot set an attribute in `built_in`, such as the owner attribute, but an
+        edited `status.managed` could list it. That list can also name an unwritable attribute, if
+        an admin or an upgrade of lldap has replaced a custom attribute of the same name.
+        """
+        attribute = self.cache_view.mirror.attribute
+        return frozenset(
+            name
+            for name in self._attributes_in(managed) - self.built_in - {PASSWORD}
+            if not ((live := attribute(self.target, name)) and live.why_unwritable)
+        )
 
     def _managed(self, attributes: Iterable[str]) -> frozenset[str]:
         """Convert lldap attribute names to the form in which `status.managed` lists them."""
@@ -229,6 +242,7 @@ class GroupContext(EntryContext[GroupSpec]):
 
     fields = GROUP_MODEL_FIELDS
     required_field = "displayName"
+    target = Target.GROUP
     built_in = BUILT_IN_ATTRIBUTES[Target.GROUP] | {*OPERATOR_ATTRIBUTES}
 
 
@@ -237,6 +251,7 @@ class UserContext(EntryContext[UserSpec]):
 
     fields = USER_MODEL_FIELDS
     required_field = "email"
+    target = Target.USER
     built_in = (BUILT_IN_ATTRIBUTES[Target.USER] | {*OPERATOR_ATTRIBUTES}) - {"avatar"}
 
     @property

@@ -162,6 +162,8 @@ class EntryReconciler:
             creator.check_before_write(ctx)
         if ctx.desired.missing:
             changes.append(Change(f"wait for a schema of {', '.join(ctx.desired.missing)}"))
+        for name, why in ctx.desired.unwritable.items():
+            changes.append(Change(f"skip the attribute {name}, because it {why}"))
         return changes
 
     def _preview_restore(

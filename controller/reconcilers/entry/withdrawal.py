@@ -12,7 +12,7 @@ from controller.reconcilers.common.changes import Change, Update
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.entry.converge import Context, P, Step
 from controller.telemetry.events import EventReason, EventRecorder
-from lldap import AttributeSchema, InvalidValue, Target, User
+from lldap import AttributeSchema, InvalidValue
 from lldap.models import LARGE_VALUE, Digest
 from lldap.values import Value, parse
 
@@ -81,13 +81,12 @@ def _withdrawal(ctx: Context, names: Iterable[str]) -> Update:
 
 
 def _outdated(ctx: Context, names: Iterable[str]) -> Iterable[tuple[str, AttributeSchema]]:
-    target = Target.USER if isinstance(ctx.observed_entry, User) else Target.GROUP
     for name in sorted(names):
         stored = ctx.observed_entry.attributes.get(name)
         wanted = ctx.spec.attributes.get(name, _UNSET)
         if not stored or stored == wanted:
             continue
-        schema = ctx.cache_view.mirror.attribute(target, name)
+        schema = ctx.cache_view.mirror.attribute(ctx.target, name)
         if schema and len(_matching(schema, stored, wanted)) < len(stored):
             yield name, schema
 

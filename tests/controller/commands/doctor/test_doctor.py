@@ -25,6 +25,7 @@ from tests.support.certificates import Authority
 from tests.support.commandline import run_cli, run_on
 from tests.support.directory import Directory
 from tests.support.envtest import wait_until
+from tests.support.laterlldap import BOOLEAN, redefining
 from tests.support.live import ADMIN_PASSWORD, LiveLldap
 from tests.support.planning import run_reading
 from tests.support.sandboxed import DEFINITIONS
@@ -128,6 +129,16 @@ def test_doctor_fails_unless_grants_attribute_is_hidden_read_only_string_list(
         store.state.users.add_attribute(grants, store.state.groups)
     ended, said = doctor_bed.doctor()
     assert ended == said.count(f"WRONG   grants: {GRANTS_ATTRIBUTE}") == code
+
+
+@pytest.mark.parametrize(("name", "code"), [("vip", 0), (OWNER_ATTRIBUTE, 1)])
+def test_doctor_objects_to_unknown_type_only_in_operators_own_attribute(doctor_bed, name, code):
+    with doctor_bed.lldap.lldap.database() as store:
+        hidden = Attribute(name, is_visible=False, is_editable=False)
+        store.state.users.add_attribute(hidden, store.state.groups)
+    doctor_bed.lldap.lldap.hooks.append(redefining(name, BOOLEAN))
+    ended, said = doctor_bed.doctor()
+    assert ended == said.count("WRONG ") == said.count(f"WRONG   owner: {name}") == code
 
 
 def test_doctor_reports_all_lldap_crd_and_policy_faults_in_single_run(doctor_bed):

@@ -1,6 +1,7 @@
 """Tests how an LldapUser is compared with its account, and how an unedited account is detected."""
 
 import dataclasses
+from types import SimpleNamespace
 
 import pytest
 from hypothesis import given
@@ -10,7 +11,8 @@ from controller.api import UserSpec
 from controller.api.names import OWNER_ATTRIBUTE
 from controller.reconcilers.entry.attributes import DesiredAttributes
 from controller.reconcilers.entry.context import RECONCILE_SECONDS, UserContext, is_as_created
-from lldap import User
+from lldap import Mirror, User
+from tests.support.clock import FakeClock
 
 CREATED = "2030-01-01T00:00:00.5+00:00"
 NAMES = ("email", "avatar", "text", "displayname", "a-b", "passwordsecretref")
@@ -27,7 +29,7 @@ def begun(**attributes):
         label="al",
         desired=desired,
         drift=None,
-        cache_view=None,
+        cache_view=SimpleNamespace(mirror=Mirror("admin", lambda _: None, clock=FakeClock())),
     )
 
 
