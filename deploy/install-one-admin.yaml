@@ -151,13 +151,14 @@ spec:
                 type: boolean
                 default: false
               isVisible:
-                description: 'Whether people see the attribute on their own page in lldap''s web UI. It
-                  cannot be changed. Default: false.'
+                description: 'Whether people see the attribute on their own page in lldap''s web UI. From
+                  lldap 0.6.4 on, the same goes for their own LDAP searches. It cannot be changed. Default:
+                  false.'
                 type: boolean
                 default: false
               isEditable:
-                description: 'Whether people can change their own value in lldap. It cannot be changed.
-                  Default: false.'
+                description: 'Whether people can change their own value in lldap''s web UI. That also
+                  needs isVisible. It cannot be changed. Default: false.'
                 type: boolean
                 default: false
               deletionPolicy:
@@ -1109,9 +1110,9 @@ spec:
                 nullable: true
               disabled:
                 description: If true, the account keeps its uuid and attributes, but loses its groups,
-                  its password, its e-mail address and its access tokens in lldap. lldap's refresh tokens,
-                  SSH keys and passkeys are not affected. An explicit false also enables an account that
-                  an earlier LldapUser disabled (see status.disabledBy).
+                  its password, its e-mail address and its access tokens in lldap. SSH keys and passkeys
+                  are not affected. An explicit false also enables an account that an earlier LldapUser
+                  disabled (see status.disabledBy).
                 type: boolean
                 nullable: true
               expiresAt:

@@ -23,6 +23,7 @@ from lldap.transport import Answer
 LOGIN = "/auth/simple/login"
 LOGOUT = "/auth/logout"
 REGISTER_START = "/auth/opaque/register/start"
+REGISTER_FINISH = "/auth/opaque/register/finish"
 
 # At most this much of a non-GraphQL error response is matched or kept as an error code.
 MAX_TEXT = 400
@@ -104,7 +105,10 @@ def interception_error(answer: Answer) -> errors.LldapError:
 
 
 def is_password_refused(answer: Answer) -> bool:
-    """Return whether lldap itself, and not a proxy, has refused a login or a refresh token."""
+    """Return whether lldap itself has refused a login, a refresh token or a password change.
+
+    A refused access token and the response of a proxy have other texts.
+    """
     return answer.status == 401 and bool(re.match(_AUTHENTICATION, answer.body))
 
 
@@ -197,11 +201,17 @@ def _invalid_value(_: Asked, found: re.Match[str]) -> errors.LldapError:
     return errors.InvalidValue(found["name"], reason, server_text=found.string)
 
 
+def _outdated(asked: Asked, found: re.Match[str]) -> errors.LldapError:
+    error = errors.RegistrationOutdated(f"{asked.operation}: the password change is outdated")
+    error.has_expired = "expired" in found.string
+    return error
+
+
 _SPEAKING = (200, 400, 500)
 """The HTTP statuses for which the error text is matched against the patterns in `TEXTS`.
 
 GraphQL errors usually come with 200. The /auth endpoints respond with 400 to an invalid request,
-and with 500 to a database error. Their 401 and 404 are classified by the status, not by the text.
+and with 500 to a database error. Their 401 and 404 have rows of their own in `TABLE`.
 """
 
 _AUTHENTICATION = b"`?Authentication (?:protocol )?error"
@@ -328,10 +338,12 @@ _STATUSES: tuple[tuple[Container[int], type[errors.LldapError], str], ...] = (
 )
 
 _ANY_TEXT = re.compile("")
+_RESTART = re.compile(".*restart the password change`?$")
 _WRONG_PASSWORD = _error(errors.LoginRefused, "user name or password is wrong")
 
 TABLE = (
     *(Row(_SPEAKING, re.compile(pattern, re.DOTALL), make) for pattern, make in TEXTS),
+    Row((401,), _RESTART, _outdated, frozenset({REGISTER_FINISH})),
     Row((401,), _ANY_TEXT, _WRONG_PASSWORD, frozenset({LOGIN})),
     *(Row(statuses, _ANY_TEXT, _error(kind, message)) for statuses, kind, message in _STATUSES),
 )

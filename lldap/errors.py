@@ -7,6 +7,7 @@
     │       ├── BadAnswer       the response was not understood
     │       └── AnswerTooLarge  the response exceeded the call's size limit
     ├── Transient               the database rolled back after a lock conflict, so retry
+    ├── RegistrationOutdated    the password was not stored, so start the password change again
     ├── Unclassified            `lldap.classify` does not know the error text, so retry
     │   └── SessionsRemain      some of a user's tokens stay valid, and a retry will not help
     ├── LoginRefused            lldap refused the operator's username and password
@@ -110,6 +111,17 @@ class AnswerTooLarge(OutcomeUnknown):
 
 class Transient(LldapError):
     """lldap's database rolled back a transaction or a query after a lock conflict, so retry."""
+
+
+class RegistrationOutdated(LldapError):
+    """lldap refused to finish a password change, which must be started again.
+
+    From 0.6.4 on, lldap does so if another client has changed the password since the start, or if
+    the start was more than 30 seconds ago.
+    """
+
+    has_expired = False
+    """Whether the cause is the time since the start, and not another client."""
 
 
 class Unclassified(LldapError):

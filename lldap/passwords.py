@@ -9,7 +9,7 @@ operator's token still works, a real login as the user takes the place of the pr
 
 - `Passwords.set_password` returns only after verifying that the user can log in.
 - `Passwords.has_password` verifies a password without changing the account.
-- `Passwords.end_sessions` invalidates the tokens of a user whose password is known.
+- `Passwords.end_sessions` invalidates a user's tokens on an lldap that does not do that itself.
 - `check_password` and `password_warnings` validate a password without calling lldap.
 
 Passwords never appear in exceptions, reprs or logs. Timeouts come from the session.
@@ -19,10 +19,11 @@ import base64
 import enum
 import unicodedata
 from collections.abc import Callable, Iterable, Mapping
+from contextlib import suppress
 from typing import Any, Protocol, TypeVar
 
-from lldap.classify import REGISTER_START
-from lldap.errors import Conflict, LldapError, Unsupported
+from lldap.classify import REGISTER_FINISH, REGISTER_START
+from lldap.errors import Conflict, LldapError, RegistrationOutdated, Unsupported
 from lldap.names import user_key
 from lldap.opaque import Client, InvalidMessage, KeptKey, Version
 from lldap.session import Credentials, Session
@@ -32,6 +33,8 @@ OLD_LOGIN_START = "/auth/opaque/v07/login/start"
 
 MAX_BYTES = 4096
 ADVISED_CHARACTERS = 8
+REGISTRATIONS = 10
+"""How often a registration is started before lldap's refusal to finish it is reported."""
 
 _T = TypeVar("_T")
 _BLANK_LETTERS = ("FILLER", "VARIATION SELECTOR", "GRAPHEME JOINER", "PATTERN BLANK")
@@ -155,7 +158,18 @@ class PasswordExchange:
 
         lldap also accepts a registration in the wrong version, so verify the password afterwards.
         If the response to the final request is lost, the password may or may not have been set.
+
+        If another client changes the password between the two requests, lldap refuses the second.
+        The registration then starts again at once. `kept` saves the repeat its Argon2, so it is
+        quicker than a leaver who keeps changing the password to hold off the lock-out. Raises
+        RegistrationOutdated after REGISTRATIONS refusals.
         """
+        for _ in range(REGISTRATIONS - 1):
+            with suppress(RegistrationOutdated):
+                return self._register(username, password, version, kept)
+        return self._register(username, password, version, kept)
+
+    def _register(self, username: str, password: bytes, version: Version, kept: KeptKey) -> None:
         registration = self._clients[version].begin_registration(password, kept)
         start = {
             "username": user_key(username),
@@ -167,8 +181,7 @@ class PasswordExchange:
             "server_data": _field(answer, "server_data"),
             "registration_upload": _encoded(upload),
         }
-        path = "/auth/opaque/register/finish"
-        self._session.post(path, finish, authenticated=True, write=True)
+        self._session.post(REGISTER_FINISH, finish, authenticated=True, write=True)
 
     def prove(
         self,
@@ -411,11 +424,21 @@ class Passwords:
 
         return self._settled_or(username, proved_in_another_alone, proved_but_refused)
 
+    def needs_logout(self) -> bool:
+        """Ask lldap whether sessions need `end_sessions`. Return True if lldap does not say."""
+        return not (isinstance(self._session, Session) and self._session.ends_sessions_itself())
+
+    @property
+    def needed_logout(self) -> bool:
+        """The result of `needs_logout` when lldap last issued a token. No request is sent."""
+        return not (isinstance(self._session, Session) and self._session.ended_sessions_itself)
+
     def end_sessions(self, user_id: str, password: bytes) -> bool:
         """Invalidate the user's access tokens by logging in as the user and logging out.
 
         Return False if `password` is not the user's password.
 
+        This is for an lldap before 0.6.4, and reaches less than a new password does on a later one.
         The refresh tokens of the user's other logins stay valid. They yield new access tokens with
         the groups that the user has at that time. If the account is deleted afterwards and lldap
         restarts, lldap accepts the invalidated tokens again until they expire.

@@ -1,5 +1,6 @@
 """Sends requests to lldap with one login that all threads share, and renews that login."""
 
+import base64
 import copy
 import logging
 import re
@@ -27,7 +28,7 @@ from lldap.errors import (
 from lldap.intermediary import describe_interception
 from lldap.names import user_key
 from lldap.pacing import Pacer
-from lldap.responses import data_of, json_object
+from lldap.responses import WRONG_SHAPE, data_of, json_object
 from lldap.sender import Call, Sender
 from lldap.transport import Answer, BeforeSend, Transport
 
@@ -60,17 +61,20 @@ class Login:
     """One successful login of the operator, with the HTTP headers that carry its token.
 
     `generation` numbers the session's logins from 1. lldap stores the account's groups in the
-    token, so a change of the account's privileges takes effect only with a new login.
+    token, so a new privilege takes effect only with a new login. `cookie` carries the refresh
+    token, and is empty if lldap sent none.
     """
 
     generation: int
     username: str
     headers: Mapping[str, str] = field(repr=False)
+    cookie: Mapping[str, str] = field(repr=False)
 
     @classmethod
-    def of(cls, generation: int, username: str, token: object) -> "Login":
-        """Create a `Login` from `token`. Raises BadAnswer if the token is missing or malformed."""
-        return cls(generation, username, _bearer_headers(token))
+    def of(cls, generation: int, username: str, tokens: Mapping[str, Any]) -> "Login":
+        """Create a `Login` from lldap's response. Raises BadAnswer if that has no valid token."""
+        cookie = _refresh_cookie(tokens) if isinstance(tokens.get("refreshToken"), str) else {}
+        return cls(generation, username, _bearer_headers(tokens.get("token")), cookie)
 
 
 class Metrics(Protocol):
@@ -163,6 +167,14 @@ class Session:
         self._verdict = _Verdict(None, is_accepted=False)
         # The number of the last login whose token has expired or was revoked.
         self._ended_generation = 0
+        # The number of the last login whose refresh token lldap has refused. An older lldap does
+        # that after a restore of its database, although it still accepts the login's token.
+        self._unrefreshable_generation = 0
+        self.ended_sessions_itself: bool | None = None
+        """What the newest token says about `ends_sessions_itself`, or None if that is unknown.
+
+        lldap may have been replaced since, so never leave out a logout because of this value.
+        """
 
     @property
     def generation(self) -> int:
@@ -205,8 +217,8 @@ class Session:
     def relies_on_old_token(self) -> bool:
         """Return whether the credentials are refused or unreadable, but a token may still work.
 
-        lldap keeps a token valid for a day, even if the account's password changes. The result is
-        False once lldap has rejected that token, and for credentials that were not tried yet.
+        A token lasts for up to a day. The result is False once lldap has rejected that token, and
+        for credentials that were not tried yet.
         """
         if self._verdict.is_accepted or self.generation <= self._ended_generation:
             return False
@@ -271,6 +283,34 @@ class Session:
                 _bearer_headers(tokens.get("token"))
             return True
 
+    def ends_sessions_itself(self) -> bool:
+        """Return whether lldap ends sessions without a logout, as it does from 0.6.4 on.
+
+        Such an lldap ends an account's sessions when the account gets a new password or is deleted,
+        and a session loses a group's privileges together with the membership.
+
+        Each call asks for a new token, which costs lldap no password hash. The operator's own token
+        is no evidence, because it stays valid when lldap is rolled back. The result is False if the
+        request fails or the response is not understood. Only an error that has paused the session
+        is raised, such as a time-out.
+        """
+        login = self.login()
+        if not login.cookie or login.generation == self._unrefreshable_generation:
+            return False
+        call = Call(Asked(_REFRESH), _REFRESH, None, MAX_AUTH_BYTES, write=False)
+        try:
+            with self._observed(self._observe_call, _REFRESH):
+                answer = self._sender.send(call, login.cookie)
+                if is_password_refused(answer):
+                    self._unrefreshable_generation = login.generation
+                found = _is_from_0_6_4_on(_object(call.asked, answer).get("token"))
+        except LldapError as error:
+            if error.is_overload:
+                raise
+            return False
+        self.ended_sessions_itself = found
+        return bool(found)
+
     def log_out_user(self, user: Credentials) -> bool:
         """Invalidate another user's tokens by logging in as that user and logging out.
 
@@ -308,9 +348,9 @@ class Session:
             cookie = _refresh_cookie(tokens)
             expect(200, send(LOGOUT, None, cookie))
             answer = send(_GRAPHQL, API_VERSION.body({}), _bearer_headers(tokens.get("token")))
-            # Each lldap replica keeps its own list of invalidated tokens, but refresh tokens are in
-            # the shared database. If the token still works and the refresh token does not, the
-            # logout succeeded on another replica.
+            # Before 0.6.4, each lldap replica keeps its own list of invalidated tokens, but refresh
+            # tokens are in the shared database. If the token still works and the refresh token does
+            # not, the logout succeeded on another replica.
             if answer.status == 200 and is_password_refused(send(_REFRESH, None, cookie)):
                 raise SessionsRemain(f"the logout of {user.username} has reached only one replica")
             expect(401, answer)
@@ -319,13 +359,14 @@ class Session:
     def _authenticated(self, call: Call) -> Answer:
         login = self.login()
         answer = self._sender.send(call, login.headers)
-        if answer.status != 401 or self._is_refused(call, login):
+        # lldap accepts the token before it refuses a password change, so a login would not help.
+        if answer.status != 401 or is_password_refused(answer) or self._is_refused(call, login):
             return answer
         if call.path == _GRAPHQL:
             self._ended_generation = max(self._ended_generation, login.generation)
         renewed = self._login_after(login.generation)
         answer = self._sender.send(call, renewed.headers)
-        if answer.status == 401:
+        if answer.status == 401 and not is_password_refused(answer):
             self._refused_generation = renewed.generation
         return answer
 
@@ -388,7 +429,7 @@ class Session:
             call = Call(Asked(LOGIN), LOGIN, _login_body(credentials), MAX_AUTH_BYTES, write=False)
             self._refused = None
             try:
-                token = _own_token(_object(call.asked, self._sender.send(call, _JSON)))
+                tokens = _own_tokens(_object(call.asked, self._sender.send(call, _JSON)))
             except LoginRefused as error:
                 error.username = credentials.username
                 self._note_refusal(credentials, error)
@@ -398,7 +439,8 @@ class Session:
                     error.args = (_INTERCEPTED_LOGIN,)
                     self._note_refusal(credentials, error)
                 raise
-            login = Login.of(self.generation + 1, credentials.username, token)
+            login = Login.of(self.generation + 1, credentials.username, tokens)
+            self.ended_sessions_itself = _is_from_0_6_4_on(tokens["token"])
             self._verdict = _Verdict(credentials, is_accepted=True)
             return login
 
@@ -450,10 +492,24 @@ def _needs_second_factor(tokens: Mapping[str, Any]) -> bool:
     return tokens.get("mfaRequired") is True
 
 
-def _own_token(tokens: Mapping[str, Any]) -> object:
+def _own_tokens(tokens: Mapping[str, Any]) -> Mapping[str, Any]:
     if _needs_second_factor(tokens):
         raise SecondFactorRequired("lldap asks the operator's account for a second factor")
-    return tokens.get("token")
+    return tokens
+
+
+def _is_from_0_6_4_on(token: Any) -> bool | None:  # noqa: ANN401 - any value of a JSON response
+    """Return whether lldap 0.6.4 or later has issued this JWT, or None for any other value.
+
+    lldap's API shows no version. But the change that made lldap end sessions also added the claim
+    `refresh_token_hash` to its tokens.
+    """
+    try:
+        _, payload, _ = token.split(".")
+        claims = orjson.loads(base64.urlsafe_b64decode(f"{payload}=="))
+        return claims.get("refresh_token_hash") is not None if claims["user"] else None
+    except WRONG_SHAPE:
+        return None
 
 
 def _login_body(credentials: Credentials) -> bytes:

@@ -23,9 +23,9 @@ class GrantRecords:
     """Reads the record of grants of each account, and keeps two backup copies. It is thread-safe.
 
     One copy is in memory. If the operator has a signing key, a signed copy is in the status of the
-    LldapUser. lldap lets people remove the attribute from their own account, and a copy is then
-    used in its place. If the attribute has a lower revision than a copy, that reveals that lldap's
-    database was restored.
+    LldapUser. A copy replaces a removed attribute, because lldap before 0.6.4 lets people remove
+    it from their own account. If the attribute has a lower revision than a copy, that reveals that
+    lldap's database was restored.
 
     `recent` adds the grants that another operator has overwritten. It is None in a command, which
     writes no grants.

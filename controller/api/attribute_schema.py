@@ -71,8 +71,16 @@ _SPEC: Final = Object(
             description="Whether the attribute is for users or for groups. It cannot be changed.",
         ),
         _flag("isList", "Whether the attribute holds a list of values instead of a single value."),
-        _flag("isVisible", "Whether people see the attribute on their own page in lldap's web UI."),
-        _flag("isEditable", "Whether people can change their own value in lldap."),
+        _flag(
+            "isVisible",
+            "Whether people see the attribute on their own page in lldap's web UI. From lldap "
+            "0.6.4 on, the same goes for their own LDAP searches.",
+        ),
+        _flag(
+            "isEditable",
+            "Whether people can change their own value in lldap's web UI. That also needs "
+            "isVisible.",
+        ),
         deletion_policy(
             "Whether the attribute is deleted in lldap (Delete) or stays (Retain) when this "
             "object is deleted. If not set, it stays. Delete waits as long as a user or group "

@@ -88,8 +88,7 @@ class Reason(enum.StrEnum):
         SETTLED,
         (
             "The account is in no group, and its password and e-mail address were replaced. Its "
-            "LldapMemberships are suspended. lldap's refresh tokens, SSH keys, passkeys and open "
-            "LDAP connections are not affected."
+            "LldapMemberships are suspended. SSH keys and passkeys are not affected."
         ),
         (
             "To give the access back, remove `spec.disabled` from the LldapUser, or set it to "
@@ -138,7 +137,7 @@ class Reason(enum.StrEnum):
         (
             "lldap does not match the object's spec yet. The message names the differences. "
             "During an object's first reconcile, Ready can be Unknown with this reason. A disabled "
-            "or expired LldapUser has this reason until the account's sessions have ended."
+            "or expired LldapUser has this reason until the operator has confirmed its lock-out."
         ),
         (
             "Wait a few seconds, or some minutes for many leavers on a slow lldap. If the reason "

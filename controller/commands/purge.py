@@ -219,9 +219,9 @@ class Purge:
 
     def _delete(self, entry: Entry) -> None:
         if isinstance(entry, User):
-            # lldap keeps accepting the tokens of a deleted account, so end its sessions first. That
-            # requires logging in as the account, so set a known password.
-            if not is_password_revoked(entry):
+            # lldap before 0.6.4 keeps accepting the tokens of a deleted account, so end its
+            # sessions first. That requires logging in as the account, so set a known password.
+            if not is_password_revoked(entry) and self._passwords.needs_logout():
                 password = strong_password().encode()
                 self._passwords.set_password(entry.id, password)
                 try:

@@ -93,8 +93,8 @@ class Connection:
     def probe(self) -> None:
         """Log in, verify the operator's admin privileges, and read all of lldap into the mirror.
 
-        Raises if lldap is not usable. A new login is needed because a token keeps the privileges
-        that the account had when the token was issued.
+        Raises if lldap is not usable. A new login is needed because a token lacks the privileges
+        that the account got after the token was issued.
 
         If `check` or `probe` last found the account outside lldap_admin, its groups are checked
         first with the old token, which avoids a login at every probe. This works because lldap
@@ -176,7 +176,7 @@ class Connection:
         try:
             uuid = self._client.own_group_uuids().get(LLDAP_ADMIN)
         except NotFound:
-            # The operator's account was deleted, but lldap still accepts the account's token.
+            # The operator's account was deleted, but an lldap before 0.6.4 accepts its token.
             self._has_admin_token = False
             own = self._session.login().username
             raise LoginRefused(f"lldap has no account {own}", username=own) from None

@@ -1,9 +1,9 @@
 """Renews the operator's login to lldap, and reports a password that lldap refuses.
 
-A token of lldap stays valid for a day, even if the account's password changes. The operator would
-therefore notice a wrong password only much later, for example after a restart. So it tries a
-changed password file at once. If lldap refuses that password, the operator warns and goes on with
-its token, because a typo must not stop lock-outs.
+A token of lldap stays valid for up to a day. The operator would therefore notice a wrong password
+in its Secret only much later, for example after a restart. So it tries a changed password file at
+once. If lldap refuses that password, the operator warns and goes on with its token, because a typo
+must not stop lock-outs. From lldap 0.6.4 on, a new password in lldap ends that token.
 
 Only the leader runs this code. A standby has no token, and reads the file when it takes over.
 """
@@ -13,7 +13,7 @@ import math
 from collections.abc import Callable
 
 from controller.configuration.config import CredentialsError
-from controller.dispatch.errors import explain_probe
+from controller.dispatch.errors import OLDER_LLDAP, UPGRADE_LLDAP, explain_probe
 from controller.dispatch.gate import CHECK_SECONDS
 from controller.harness import Resource
 from controller.process.clock import Clock
@@ -51,6 +51,7 @@ class OwnLogin:
         # The earliest time at which `step` repeats a failed attempt, even with new credentials.
         self._next_attempt_at = 0.0
         self._has_warned = False
+        self._has_named_older_lldap = False
 
     def relies_on_earlier_login(self) -> bool:
         """Return whether logins fail while an earlier token still works. Any thread may call it."""
@@ -71,6 +72,9 @@ class OwnLogin:
         self._next_login_at = now + min(now - self._refused_since, LONGEST_LOGIN_PAUSE)
         self._session.renew()
         self._refused_since = None
+        if self._session.ended_sessions_itself is False and not self._has_named_older_lldap:
+            self._has_named_older_lldap = True
+            _LOG.warning("%s: %s", OLDER_LLDAP, UPGRADE_LLDAP)
 
     def step(self) -> float:
         """Try the credentials if they have changed or were refused, and report the result.
@@ -117,9 +121,8 @@ class OwnLogin:
                 'password" in the manual'
             )
         message = (
-            f"{cause}. The operator goes on with its earlier login, which ends within a day, or "
-            "when the operator restarts, another replica takes over, or a person logs out of "
-            "lldap's web UI with the operator's account"
+            f"{cause}. The operator goes on with its earlier login, which lasts for at most a day. "
+            "A restart of the operator ends that login, and so can a new password in lldap"
         )
         if group := self._admin_group():
             self._events.warning(group, EventReason.LOGIN_REFUSED, message)

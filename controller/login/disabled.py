@@ -36,9 +36,10 @@ def inherited_lock_out(
     disabled until the new LldapUser sets spec.disabled to false. The password record counts only
     while the account has the placeholder e-mail address of a lock-out.
 
-    status.disabledBy holds a copy of the uid, because a person who is still logged in to lldap can
-    remove the password record. A caller that writes to lldap passes `is_signed`, which says whether
-    the status has a valid signature. Other callers, such as `doctor`, skip that check.
+    status.disabledBy holds a copy of the uid, because a person who is still logged in to an lldap
+    before 0.6.4 can remove the password record. A caller that writes to lldap passes `is_signed`,
+    which says whether the status has a valid signature. Other callers, such as `doctor`, skip that
+    check.
     """
     if user.spec.get("disabled") is not None:
         return ""

@@ -6,8 +6,9 @@ So the operator writes its intent into the attribute `kubernetes-password-state`
 first password or locks an account out. The record is stored in lldap, so it survives a restore of
 the Kubernetes objects.
 
-LDAP searches show the attribute, so it holds nothing secret. People can also remove it from their
-own account, so a missing record must never allow more than an existing record would.
+Applications can read the attribute over LDAP, so it holds nothing secret. Before lldap 0.6.4,
+people can remove it from their own account, so a missing record must never allow more than an
+existing record would.
 """
 
 import enum

@@ -33,7 +33,7 @@ FORMER_OWNER_SHAPE: Final = AttributeSchema(
     FORMER_OWNER_ATTRIBUTE, AttributeType.STRING, is_list=True
 )
 # The status field with a copy of the `taken-from` value of `kubernetes-former-owner`. The copy is
-# needed because lldap lets people remove that attribute from their own account.
+# needed because lldap before 0.6.4 lets people remove that attribute from their own account.
 TAKEN_FROM: Final = "takenFrom"
 _TAKEN_FROM_PREFIX: Final = "taken-from "
 _EMAIL_PREFIX: Final = "email "

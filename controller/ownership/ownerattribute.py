@@ -135,9 +135,10 @@ def owner_uid(attributes: Mapping[str, Sequence[str]]) -> str | None:
     return owner_attr.uid if isinstance(owner_attr, OwnerAttribute) else None
 
 
-# The definition of `kubernetes-owner` in lldap's schema. LDAP searches show the attribute. Ordinary
-# users cannot set it, but they can remove it from their own account. The operator restores a
-# removed value from the owning object's signed status, if a key for signatures is configured.
+# The definition of `kubernetes-owner` in lldap's schema. Applications can read it over LDAP.
+# Ordinary users cannot set it, but before lldap 0.6.4 they can remove it from their own account.
+# The operator restores a removed value from the owning object's signed status, if a key for
+# signatures is configured.
 SHAPE = AttributeSchema(name=OWNER_ATTRIBUTE, attribute_type=AttributeType.STRING)
 
 

@@ -122,10 +122,7 @@ class EventReason(enum.StrEnum):
     )
     DISABLED = (
         "Disabled",
-        (
-            "An account lost its password, its e-mail address and its access tokens in lldap. Its "
-            "refresh tokens stay valid."
-        ),
+        "An account lost its password, its e-mail address and its access tokens in lldap.",
     )
     ENABLED = "Enabled", "A disabled or expired account was enabled again.", "Warning"
     GROUPS_LOST = (
@@ -138,11 +135,14 @@ class EventReason(enum.StrEnum):
     )
     SESSIONS_ENDED = (
         "SessionsEnded",
-        "An account lost its privileges in lldap, and its access tokens were revoked.",
+        "An account lost its privileges in an lldap before 0.6.4, and was logged out.",
     )
     SESSIONS_REMAIN = (
         "SessionsRemain",
-        "The sessions of an account could not be ended, and keep their privileges for up to a day.",
+        (
+            "An account could not be logged out of an lldap before 0.6.4, so its sessions keep "
+            "their privileges for up to a day."
+        ),
         "Warning",
     )
     SECRET_DELETED = "SecretDeleted", "A generated Secret was deleted: it is no longer in use."
@@ -181,10 +181,7 @@ class EventReason(enum.StrEnum):
     )
     PASSWORD_RESET = (
         "PasswordReset",
-        (
-            "An account got a new first password, and its access tokens were revoked. Its refresh "
-            "tokens stay valid."
-        ),
+        "An account got a new first password, and its access tokens were revoked.",
     )
     PASSWORD_NOT_SET = (
         "PasswordNotSet",
@@ -276,7 +273,8 @@ class EventReason(enum.StrEnum):
         "LoginRefused",
         (
             "The operator cannot log in with the password in its Secret, and goes on with its "
-            "earlier login for up to a day. The event is on the LldapGroup of `lldap_admin`."
+            "earlier login while lldap accepts that. The event is on the LldapGroup of "
+            "`lldap_admin`."
         ),
         "Warning",
     )

@@ -13,7 +13,12 @@ from controller.commands.doctor.deployment import check_deployment
 from controller.commands.doctor.findings import DoctorFindings
 from controller.commands.doctor.pods import check_pods
 from controller.commands.doctor.polling import check_polling
-from controller.commands.doctor.server import check_lldap, check_login_time, check_passwords
+from controller.commands.doctor.server import (
+    check_lldap,
+    check_login_time,
+    check_passwords,
+    check_release,
+)
 from controller.commands.servers import Servers
 from controller.commands.terminal import colour
 from controller.commands.terminal.output import say
@@ -49,6 +54,7 @@ def run_doctor(servers: Servers, say: Callable[[str], None]) -> int:
     directory = check_lldap(config, client, findings, servers.operator)
     if directory is not None:
         check_polling(config, client, directory, findings, servers.clock)
+        check_release(servers.session, findings)
         check_passwords(servers.session, servers.credentials, findings)
         check_login_time(servers.session, findings)
     check_base_dn(servers, findings)

@@ -31,8 +31,8 @@ _FIND_CAUSE = (
     'Mail and click "Save changes", and then click "Modify password"'
 )
 _WAIT = (
-    "wait, and run doctor again. The operator still has to end their sessions, which takes a slow "
-    "lldap a few seconds for each account, and a restart would begin these lock-outs again. If the "
+    "wait, and run doctor again. The operator confirms these lock-outs one after another, which "
+    "can take a slow lldap a few seconds each, and a restart would begin them again. If the "
     "list is no shorter after a minute, fix the other findings, and read the operator's log"
 )
 _BEING_DISABLED = f"{Reason.PROGRESSING}: .* is being disabled"

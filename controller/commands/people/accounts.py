@@ -96,6 +96,20 @@ class Accounts:
                 return [f"note: while account {account.id} is disabled, {PHOTO_COST}: {PHOTO_FIX}."]
         return []
 
+    def describe_refresh_tokens(self, user: Resource) -> list[str]:
+        """Return a warning about browsers that are logged in, unless lldap ends sessions itself.
+
+        lldap's login page uses a browser's refresh token without asking for the password. Before
+        0.6.4, neither a new password nor a lock-out revokes that token.
+        """
+        if self.serves(user) and self._servers.session.ended_sessions_itself:
+            return []
+        warning = (
+            f"Before lldap 0.6.4, a browser that logged in as {lldap_name_of(user)} during the "
+            'last 30 days can still get in. To end that, see "An older lldap" in the manual.'
+        )
+        return [warning]
+
     def has_replaced_first_password(self, user: Resource) -> bool:
         """Return whether lldap shows a change of the first password that the operator has not seen.
 

@@ -54,8 +54,8 @@ _LAST_ADMIN: Final = (
     f"This disables the LAST ADMIN besides the operator. For a way back, see {WAY_BACK}."
 )
 _STILL_VALID: Final = """\
-Still valid: sessions and tokens of applications, open LDAP connections, and passkeys and SSH keys
-  where the application's filter finds disabled people. See "What stays valid" in the manual."""
+Still valid: sessions and tokens of applications, and passkeys and SSH keys where the application's
+  filter finds disabled people. See "What stays valid" in the manual."""
 
 
 @reporting

@@ -19,7 +19,6 @@ from controller.commands.people.generatedpassword import (
 from controller.commands.people.users import (
     Users,
     ask_to_recreate,
-    describe_refresh_tokens,
     describe_state,
     is_passing,
     reason_of,
@@ -72,7 +71,7 @@ def _enable(servers: Servers, users: Users, files: Files, name: str) -> None:
     lines += _describe_groups(user)
     # A recreated account needs no warning, because lldap deleted the old account's refresh tokens.
     if not was_deleted:
-        lines.append(describe_refresh_tokens(user))
+        lines += users.accounts.describe_refresh_tokens(user)
     if user.spec.get("passwordPolicy") == PasswordPolicy.MANAGE:
         lines.append(_describe_former_password(user))
     if is_file_unknown:

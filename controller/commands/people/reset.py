@@ -22,7 +22,6 @@ from controller.commands.people.users import (
     WORKING,
     Users,
     confirm,
-    describe_refresh_tokens,
     describe_state,
     is_passing,
     reason_of,
@@ -66,7 +65,8 @@ def main(arguments: argparse.Namespace, servers: Servers) -> int:
         _withdraw(users, user)
         raise
     complain("The password was reset.")
-    complain(printable(describe_refresh_tokens(user)))
+    for line in users.accounts.describe_refresh_tokens(user):
+        complain(printable(line))
     if user.spec["passwordPolicy"] == PasswordPolicy.INITIAL_ONLY:
         say(password_in(read_secret(servers, user), user))
     else:

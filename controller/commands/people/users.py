@@ -317,20 +317,6 @@ def describe_state(user: Resource) -> str:
     return f"LldapUser {user.key} says {ready.get('reason')}: {ready.get('message')}"
 
 
-def describe_refresh_tokens(user: Resource) -> str:
-    """Return a warning that browsers which logged in to the account earlier still have access.
-
-    lldap's login page uses a browser's refresh token without asking for the password. Neither a new
-    password nor a lock-out revokes that token. Through lldap's API, an admin can revoke it only by
-    deleting the account.
-    """
-    return (
-        f"A browser that logged in as {lldap_name_of(user)} during the last 30 days can still get "
-        "in. "
-        'To end that, see "Somebody else has used an account" in the manual.'
-    )
-
-
 def require_active(user: Resource) -> None:
     """Raise RefusedError if the LldapUser is being deleted, is paused, or is in dry-run mode."""
     if user.deleting:

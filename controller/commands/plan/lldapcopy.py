@@ -246,6 +246,15 @@ class PasswordsCopy(Passwords):
             not is_new and password != STAND_IN and self._real.is_misregistered(username, password)
         )
 
+    def needs_logout(self) -> bool:
+        """Return what the command's own login has shown, because a new token would be stored."""
+        return self.needed_logout
+
+    @property
+    def needed_logout(self) -> bool:
+        """Whether the real lldap left sessions open when the command logged in."""
+        return self._real.needed_logout
+
     def end_sessions(self, user_id: str, password: bytes) -> bool:
         """Return whether the account's sessions could be ended, without ending them.
 

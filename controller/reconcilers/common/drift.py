@@ -29,8 +29,8 @@ SHARED_ID_COUNT = 3
 def advise_on_reopened_account(user: Resource, now: datetime.datetime) -> str:
     """Return advice for a locked-out account whose password or address was changed in lldap.
 
-    Usually an admin wanted to let the person back in, so that advice comes first. Otherwise the
-    change probably came from a browser that is still logged in to the account.
+    Usually an admin wanted to let the person back in, so that advice comes first. Otherwise a
+    person who is still logged in to the account, or to an admin's account, has made the change.
     """
     name = lldap_name_of(user)
     if disabled_reason(user, now) is Reason.EXPIRED:
@@ -38,9 +38,8 @@ def advise_on_reopened_account(user: Resource, now: datetime.datetime) -> str:
     else:
         way_back = how_to_enable(user)
     return (
-        f"To let {name} back in, {way_back}. If no admin made the change, a browser is still "
-        'logged in to the account: follow "Somebody else has used an account" in '
-        "docs/guides/joining-and-leaving.md"
+        f"To let {name} back in, {way_back}. If no admin made the change, follow "
+        '"Somebody else has used an account" in docs/guides/joining-and-leaving.md'
     )
 
 

@@ -1,9 +1,9 @@
 """Checks disabled accounts, and built-in groups with `spec.exactMembers`, about once a minute.
 
-An lldap session stays valid after its account has lost access. A person who is still logged in
-could set a new password, and a former admin could rejoin lldap_admin. These checks find such a
-change even if lldap is polled rarely or not at all. They find a new password only with lldap 0.6.3
-or later, because earlier versions do not report when a password was changed.
+An admin can set a new password or add a member in lldap's web UI. Before lldap 0.6.4, so can a
+session that has outlasted its account's access. These checks find such a change even if lldap is
+polled rarely or not at all. They find no new password on an lldap before 0.6.3, which does not
+report when a password was changed.
 """
 
 from collections.abc import Callable

@@ -95,12 +95,14 @@ class FirstPasswords:
 
     def _end_sessions(self, ctx: LoginContext, secret: SecretPassword) -> None:
         message = f"the password of {ctx.lldap_name} was reset"
-        if remaining := self.sessions.log_out(ctx.observed_user, secret.value):
+        if not self.sessions.passwords.needs_logout():
+            message += ", and its sessions in lldap have ended"
+        elif remaining := self.sessions.log_out(ctx.observed_user, secret.value):
             self.sessions.warn(ctx.resource, message, remaining)
         else:
             message += (
-                ", and its tokens were revoked. A browser that is logged in to lldap stays logged "
-                "in: its refresh token lasts up to 30 days"
+                ", and its tokens were revoked. Before lldap 0.6.4, a browser that is logged in "
+                "stays logged in: its refresh token lasts up to 30 days"
             )
         self.events.normal(ctx.resource, EventReason.PASSWORD_RESET, message)
 

@@ -1,8 +1,9 @@
 """Locks accounts out, and enables them again.
 
-lldap cannot disable an account. So a lock-out replaces the password with a random value, replaces
-the e-mail address with a placeholder, and revokes the account's tokens. Only that last step needs a
-login, so it may have to wait for a later reconcile (see `controller.watching.logouts`).
+lldap cannot disable an account. So a lock-out replaces the e-mail address with a placeholder, and
+the password with a random value. From lldap 0.6.4 on, the new password ends the account's sessions.
+The last step asks whether lldap is older, and logs the account out if so. That step may have to
+wait for a later reconcile (see `controller.watching.logouts`).
 """
 
 from collections.abc import Callable
@@ -97,8 +98,8 @@ class LockOuts:
         if self._unconfirmed.awaits_logout(ctx.observed_user):
             message = (
                 f"{ctx.label} is being disabled: it is in no group and its password is replaced. "
-                "The lock-out is complete when its sessions in lldap have ended too. That needs a "
-                "login, which waits for its turn"
+                "The last step, which makes sure that its sessions in lldap have ended, waits for "
+                "its turn"
             )
             return progressing(Reason.PROGRESSING, message)
         if not is_done or self.directory.mirror.groups_of(ctx.lldap_name):
@@ -121,8 +122,8 @@ class LockOuts:
     def finish_waiting(self, user: User) -> None:
         """End the sessions of an account that is enabled or deleted while its logout waits.
 
-        The logout cannot wait for its turn. An open session would get the enabled account's groups,
-        or would open the next account with the deleted account's username.
+        The logout cannot wait for its turn. Before lldap 0.6.4, an open session would get the
+        enabled account's groups, or would open the next account with the same username.
         """
         if self._unconfirmed.awaits_logout(user):
             self.lock_out(user, key=None)
@@ -189,14 +190,9 @@ class LockOuts:
             failures.raise_first()
             return False
         is_late = self.clock.monotonic() >= begun.verify_at
-        try:
-            sessions = self.sessions.log_out(user, begun.password)
-        except ReasonedError:
-            # The random password no longer works. lldap before 0.6.3 does not show that a person
-            # has set another password during the wait, so replace that password in the same turn.
+        sessions = self._end_sessions(user, begun, is_resumed=is_resumed)
+        if sessions is None:
             self._unconfirmed.forget(user)
-            if not is_resumed:
-                raise
             return self._lock_out(user, record, by=by, key=key)
         # Read the account again, because a person who was logged in may have changed the password
         # or the e-mail address before the session was ended.
@@ -212,6 +208,26 @@ class LockOuts:
             self._unconfirmed.put(user, replace(begun, sessions=sessions))
         return False
 
+    def _end_sessions(
+        self, user: User, begun: UnconfirmedLockOut, *, is_resumed: bool
+    ) -> str | None:
+        """Log the account out if lldap needs that, and return why sessions stay open, or "".
+
+        Return None if a lock-out that has waited for its turn must replace the password again.
+        """
+        if not self.sessions.passwords.needs_logout():
+            # An upgrade of lldap during the wait has ended no session, but a new password does.
+            return None if is_resumed and begun.needed_logout else ""
+        try:
+            return self.sessions.log_out(user, begun.password)
+        except ReasonedError:
+            # The random password no longer works. lldap before 0.6.3 does not show that a person
+            # has set another password during the wait.
+            self._unconfirmed.forget(user)
+            if not is_resumed:
+                raise
+            return None
+
     def _replace_credentials(
         self, user: User, record: PasswordRecord, failures: Failures
     ) -> UnconfirmedLockOut:
@@ -226,9 +242,10 @@ class LockOuts:
         with failures.deferred():
             self._replace_address(user)
         password = strong_password().encode()
+        needed_logout = self.sessions.passwords.needed_logout
         locked = self.sessions.replace_password(user, password)
         date = password_date(locked) if locked else ""
-        begun = UnconfirmedLockOut(password, date, verify_at=self.clock.monotonic() + SECOND)
+        begun = UnconfirmedLockOut(password, date, self.clock.monotonic() + SECOND, needed_logout)
         # Write the password record again, in case the first write failed, or was skipped because
         # the account was already locked out. Without the record, the random password would later be
         # mistaken for a password that the person chose.

@@ -1,7 +1,9 @@
-"""Ends an account's sessions in lldap by revoking its tokens.
+"""Ends an account's sessions on an lldap that does not end them itself.
 
-lldap reads a session's privileges from its token, which is valid for a day. So an account that is
-deleted or removed from an admin group keeps its privileges until the token expires or is revoked.
+lldap before 0.6.4 reads a session's privileges from its token, which is valid for a day. So an
+account that is deleted or removed from an admin group keeps its privileges until the token expires
+or is revoked. `Passwords.needs_logout` is asked before each logout, because lldap can be upgraded
+or rolled back at any time.
 """
 
 import base64
@@ -93,7 +95,7 @@ class Sessions:
         logout needs a known password, so the password is replaced first.
         """
         account = view.account(user)
-        if may_have_privileged_session(view, account):
+        if may_have_privileged_session(view, account) and self.passwords.needs_logout():
             # Record the lock-out first, because the deletion may still be cancelled. The e-mail
             # address is kept, so the person could then set a password through "Forgot password".
             # The password record must therefore not say that the account has no password.
@@ -114,6 +116,8 @@ class Sessions:
         Return False if the operator has no working password, so that the logout is still due.
         Otherwise return True. A Warning is sent if any sessions stay open.
         """
+        if not self.passwords.needs_logout():
+            return True
         user = account.user
         owner = account.active_owner
         told = account.owner or view.subject
@@ -142,8 +146,9 @@ class Sessions:
         self.events.warning(
             told,
             EventReason.SESSIONS_REMAIN,
-            f"{left}, but a session that is open in lldap keeps those privileges for up to a day. "
-            "To end it, have the person log out of lldap, or set spec.disabled on the LldapUser",
+            f"{left}, but before lldap 0.6.4, an open session keeps those privileges for up to a "
+            "day. To end it, have the person log out of lldap, or set spec.disabled on the "
+            "LldapUser",
         )
         return False
 

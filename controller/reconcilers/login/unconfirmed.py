@@ -28,8 +28,10 @@ class UnconfirmedLockOut:
     If lldap stores dates in whole seconds, a password that the person sets within that second has
     the same date. Only a later login or verification shows that no such password was set.
     """
+    needed_logout: bool
+    """Whether the password may have been set on an lldap that leaves sessions open."""
     sessions: str | None = None
-    """The result of `Sessions.log_out`, or None while the logout is still due."""
+    """Why sessions stay open, or "" if they have ended, or None while the logout is still due."""
 
     def is_intact(self, user: User) -> bool:
         """Return whether lldap still shows the e-mail address and password date of the lock-out."""

@@ -217,7 +217,7 @@ class MembershipWriter:
         """Remove the account from the groups in `changes`, then erase its grants for them.
 
         If a group gave privileges in lldap, try to end the account's sessions before erasing the
-        grants, because a login token keeps the privileges that it was issued with.
+        grants, because before lldap 0.6.4, a token keeps the privileges that it was issued with.
         """
         account = view.account(user)
         failures = Failures()

@@ -70,8 +70,8 @@ class RecycleBin:
     queues: Queues
     events: EventRecorder
     # This is an in-memory copy of each entry's state, keyed by kind and id. It is used to repair
-    # the attribute in lldap, which people can remove from their own account, and which is also
-    # missing after an older database is restored.
+    # the attribute in lldap, which is missing after an older database is restored. Before lldap
+    # 0.6.4, people can also remove it from their own account.
     _seen: dict[tuple[str, str], _Seen] = field(default_factory=dict)
 
     def put(

@@ -85,8 +85,8 @@ def _describe_lock_out(ctx: UserContext) -> str:
     elif ctx.cache_view.inherited_lock_out(ctx.resource, ctx.observed_user):
         state = "stays disabled, because an earlier object disabled it"
     return (
-        f"{ctx.label} {state}: it is in no group, and its password no longer works. SSH keys, "
-        f"passkeys and open LDAP connections are not affected. To enable the account, {undo}"
+        f"{ctx.label} {state}: it is in no group, and its password no longer works. SSH keys and "
+        f"passkeys are not affected. To enable the account, {undo}"
     )
 
 

@@ -101,13 +101,14 @@ spec:
                 type: boolean
                 default: false
               isVisible:
-                description: 'Whether people see the attribute on their own page in lldap''s web UI. It
-                  cannot be changed. Default: false.'
+                description: 'Whether people see the attribute on their own page in lldap''s web UI. From
+                  lldap 0.6.4 on, the same goes for their own LDAP searches. It cannot be changed. Default:
+                  false.'
                 type: boolean
                 default: false
               isEditable:
-                description: 'Whether people can change their own value in lldap. It cannot be changed.
-                  Default: false.'
+                description: 'Whether people can change their own value in lldap''s web UI. That also
+                  needs isVisible. It cannot be changed. Default: false.'
                 type: boolean
                 default: false
               deletionPolicy:

@@ -93,7 +93,7 @@ spec:
             severity: warning
           annotations:
             summary: The operator cannot log in to lldap.
-            description: Correct its password before you restart it. An earlier login lasts for at most a day.
+            description: Correct its password before you restart it, because a restart ends any earlier login.
             runbook: docs/run/runbooks/LldapOperatorLoginsFail.md
         - alert: LldapOperatorPasswordsFail
           expr: sum by (namespace, pod) (increase(lldap_operator_password_registrations_total{outcome!="ok"}[15m])) > 3
