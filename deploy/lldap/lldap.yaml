@@ -29,8 +29,14 @@ spec:
           type: RuntimeDefault
       containers:
         - name: lldap
-          image: lldap/lldap:v0.6.3-alpine-rootless@sha256:ba2c50930ea998eefd5454aa678a7977448019248b1827da87d330df0b71c284
+          image: lldap/lldap:v0.6.4-alpine-rootless@sha256:98f9d3d5f73e8390fdb4a01bb571e3aa8a0b317724e7641f4bbb5f4219e37e58
           env:
+            # By default, lldap listens on "::", and does not start on a kernel without IPv6.
+            # If your Pods have only IPv6 addresses, set both hosts to "::".
+            - name: LLDAP_HTTP_HOST
+              value: 0.0.0.0
+            - name: LLDAP_LDAP_HOST
+              value: 0.0.0.0
             - name: LLDAP_LDAP_BASE_DN
               value: dc=example,dc=org
             - name: LLDAP_LDAP_USER_PASS_FILE
