@@ -42,7 +42,10 @@ def test_both_dockerfile_stages_use_a_base_image_pinned_by_digest():
 
 def test_dependabot_watches_the_pin_that_the_dockerfile_has():
     updates = yaml.safe_load((ROOT / ".github/dependabot.yml").read_text())["updates"]
-    (folder,) = (each["directory"] for each in updates if each["package-ecosystem"] == "docker")
+    folder = "/.github/base-image"
+    assert ("docker", folder) in [
+        (each["package-ecosystem"], each["directory"]) for each in updates
+    ]
     watched = re.findall(r"(?m)^FROM (.*)", Path(f"{ROOT}{folder}/Dockerfile").read_text())
     assert texts("ARG") == [f"PYTHON={pin}" for pin in watched], "give both files the new digest"
 

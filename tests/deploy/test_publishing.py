@@ -68,10 +68,18 @@ def jobs_of(workflow):
     return yaml.safe_load((ROOT / f".github/workflows/{workflow}.yaml").read_text())["jobs"]
 
 
-def test_stages_run_on_the_python_of_the_image():
+@pytest.mark.parametrize(("workflow", "job"), [("test", "test"), ("histories", "new-lldap")])
+def test_stages_run_on_the_python_of_the_image(workflow, job):
     (version,) = re.findall(r"ARG PYTHON=python:([\d.]+)-", (ROOT / "Dockerfile").read_text())
-    settings = [step.get("with", {}) for step in jobs_of("test")["test"]["steps"]]
+    settings = [step.get("with", {}) for step in jobs_of(workflow)[job]["steps"]]
     assert [each["python-version"] for each in settings if "python-version" in each] == [version]
+
+
+def test_weekly_workflow_runs_stages_after_downloading_newest_lldap():
+    *_, download, stage = jobs_of("histories")["new-lldap"]["steps"]
+    command = make("--dry-run", *download["run"].split()[1:]).stdout.splitlines()[-1]
+    assert command.endswith("hack.tools.lldapserver --newest")
+    assert stage == {"run": '.ci/run "$STAGE"'}
 
 
 def test_pull_requests_build_the_image_with_the_builder_and_the_command_of_a_release():

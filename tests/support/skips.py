@@ -8,8 +8,6 @@ from collections import Counter
 
 import pytest
 
-from hack.tools.lldapserver import VERSION
-
 NO_SKIP_VARIABLE = "LLDAP_OPERATOR_NO_SKIP"
 
 ALLOWED = {
@@ -23,8 +21,8 @@ ALLOWED = {
     "needs the right to mount in a namespace of its own (unshare)": "a container may forbid it",
     "needs real lldap servers (LLDAP_SERVERS)": "the project neither brings nor builds them",
     "needs a release of lldap with password dates (LLDAP_SERVERS)": "the folder may lack one",
-    f"needs lldap {VERSION} (LLDAP_SERVERS)": "the folder may have only other versions",
-    "needs lldap 0.6.2 and 0.6.3 (LLDAP_SERVERS)": "a second version would make CI too slow",
+    "needs the pinned lldap (LLDAP_SERVERS)": "the folder may have only other versions",
+    "needs lldap 0.6.2 and a later release (LLDAP_SERVERS)": "CI would take too long",
     "needs lldap on PostgreSQL (LLDAP_SERVERS, LLDAP_DATABASES)": "CI uses only SQLite",
     "needs .git with the commits of the releases": "a shallow clone or an archive lacks it",
 }

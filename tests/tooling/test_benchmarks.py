@@ -207,7 +207,7 @@ def test_watch_sees_an_object_after_a_silence_longer_than_its_connections_timeou
 
 @pytest.mark.slow
 @needs_linux
-@pytest.mark.skipif(VERSION not in VERSIONS, reason=f"needs lldap {VERSION} (LLDAP_SERVERS)")
+@pytest.mark.skipif(VERSION not in VERSIONS, reason="needs the pinned lldap (LLDAP_SERVERS)")
 def test_benchmarks_need_only_the_program_that_make_lldap_server_downloads(tmp_path, monkeypatch):
     (tmp_path / f"lldap-{VERSION}").symlink_to(FOLDER / f"lldap-{VERSION}")
     monkeypatch.setenv(LLDAP_SERVERS, str(tmp_path))

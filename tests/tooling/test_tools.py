@@ -1,6 +1,7 @@
 """Tests of the installers in hack/tools: their error messages, pinned versions and checksums."""
 
 import hashlib
+import json
 import re
 import subprocess
 import tarfile
@@ -80,14 +81,48 @@ def test_k8s_staging_module_versions_match_locked_kubernetes_version():
 
 
 def test_lldap_is_installed_only_from_an_archive_with_the_pinned_checksum(tmp_path):
-    program, archive, servers = (tmp_path / name for name in ("lldap", "lldap.tar.gz", "servers"))
+    program, servers = tmp_path / "lldap", tmp_path / "servers"
+    archive = tmp_path / "v1.2.3" / lldapserver.ARCHIVE
+
+    def install(sha256):
+        lldapserver.install(servers, "1.2.3", sha256, tmp_path.as_uri())
+
     with pytest.raises(ToolError, match="cannot download"):
-        lldapserver.install(servers, archive.as_uri(), lldapserver.SHA256)
+        install("0" * 64)
     program.write_text("#!/bin/sh\necho runs\n")
+    archive.parent.mkdir()
     with tarfile.open(archive, "w:gz") as packed:
         packed.add(program, "amd64-lldap/lldap")
     with pytest.raises(ToolError, match="has the SHA-256"):
-        lldapserver.install(servers, archive.as_uri(), lldapserver.SHA256)
+        install("0" * 64)
     assert not servers.exists()
-    lldapserver.install(servers, archive.as_uri(), hashlib.sha256(archive.read_bytes()).hexdigest())
-    assert subprocess.check_output([servers / f"lldap-{lldapserver.VERSION}"]) == b"runs\n"
+    install(hashlib.sha256(archive.read_bytes()).hexdigest())
+    assert subprocess.check_output([servers / "lldap-1.2.3"]) == b"runs\n"
+
+
+@pytest.fixture
+def show_release(tmp_path, monkeypatch):
+    """Return a function that replaces `gh` with a program that prints one release of lldap."""
+
+    def show(tag="v0.7.0", name=lldapserver.ARCHIVE, digest="sha256:" + "a" * 64, status=0):
+        other = {"name": "armhf-lldap.tar.gz", "digest": "sha256:" + "b" * 64}
+        release = {"tagName": tag, "assets": [other, {"name": name, "digest": digest}]}
+        (tmp_path / "gh").write_text(f"#!/bin/sh\necho '{json.dumps(release)}'\nexit {status}\n")
+        (tmp_path / "gh").chmod(0o755)
+
+    monkeypatch.setenv("PATH", str(tmp_path))
+    return show
+
+
+def test_newest_lldap_has_the_version_and_checksum_that_github_lists(show_release):
+    show_release()
+    assert lldapserver.newest_release() == ("0.7.0", "a" * 64)
+
+
+@pytest.mark.parametrize(
+    "fault", [{"tag": "nightly"}, {"name": "lldap.zip"}, {"digest": None}, {"status": 1}], ids=str
+)
+def test_newest_lldap_is_refused_without_a_version_and_a_checksum(show_release, fault):
+    show_release(**fault)
+    with pytest.raises(ToolError, match="shows no version with a checksum"):
+        lldapserver.newest_release()

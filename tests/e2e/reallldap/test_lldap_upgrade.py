@@ -1,4 +1,4 @@
-"""Tests the operator while lldap is upgraded from 0.6.2 to 0.6.3.
+"""Tests the operator while lldap is upgraded from 0.6.2 to a release with password dates.
 
 lldap's migration sets each password's modification date to the time of the upgrade. The operator
 must not mistake that date for a password change.
@@ -10,14 +10,14 @@ from contextlib import ExitStack
 import pytest
 
 from tests.e2e.reallldap.bed import LldapAdmin, RealLldapBed, hang_up
-from tests.e2e.reallldap.servers import SERVERS, VERSIONS, LldapProcess
+from tests.e2e.reallldap.servers import NEWEST, SERVERS, VERSIONS, LldapProcess, release_of
 from tests.support.accounts import FIRST, can_log_in, reference, registrations, resync, status
 from tests.support.lldap_session import log_in
 
 pytestmark = [
     pytest.mark.skipif(
-        not {"0.6.2", "0.6.3"} <= set(VERSIONS),
-        reason="needs lldap 0.6.2 and 0.6.3 (LLDAP_SERVERS)",
+        "0.6.2" not in VERSIONS or NEWEST == "0.6.2",
+        reason="needs lldap 0.6.2 and a later release (LLDAP_SERVERS)",
     ),
     pytest.mark.slow,
 ]
@@ -29,10 +29,11 @@ def generated(bed, name):
     return base64.b64decode(bed.get("Secret", f"{name}-password")["data"]["password"])
 
 
-@pytest.mark.parametrize("newer", [each for each in SERVERS if each.startswith("0.6.3")])
+@pytest.mark.parametrize("newer", [each for each in SERVERS if release_of(each) > (0, 6, 2)])
 def test_lldap_upgrade_causes_no_password_reset_and_no_false_changed_state(newer, monkeypatch):
     with ExitStack() as stack:
-        server = LldapProcess(newer.replace("0.6.3", "0.6.2"), stack)
+        version = newer.partition("+")[0]
+        server = LldapProcess(newer.replace(version, "0.6.2"), stack)
         monkeypatch.setattr(RealLldapBed, "url", server.url)
         bed = RealLldapBed()
         stack.callback(hang_up, bed)
@@ -47,7 +48,7 @@ def test_lldap_upgrade_causes_no_password_reset_and_no_false_changed_state(newer
         assert log_in(bed.lldap).register("changed", OWN, stretch=bed.stretch) == (200, 200)
         assert "dates=no" in str(LldapAdmin(bed).ask("{users {attributes {value}}}"))
 
-        server.version = "0.6.3"
+        server.version = version
         server.restart()
         bed.clear_logs()
         resync(bed)
