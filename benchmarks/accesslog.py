@@ -1,6 +1,7 @@
-"""Reads from lldap's database when each person loses groups, password and sessions.
+"""Reads from lldap's database when each person loses groups and password.
 
-The database is read directly, so that the measurement adds no request to lldap.
+The person's sessions end together with the password. The database is read directly, so that the
+measurement adds no request to lldap.
 """
 
 import math
@@ -17,17 +18,10 @@ from benchmarks.waits import database_url
 
 GROUPS = "groups"
 PASSWORD = "password"
-SESSIONS = "sessions"
 POLL_SECONDS = 0.1
 PATIENCE = 600.0
 
-# lldap marks all tokens of an account at a logout, including the token of the operator's own login.
-_QUERY = """
-    SELECT user_id, password_hash,
-        user_id IN (SELECT user_id FROM memberships),
-        user_id IN (SELECT user_id FROM jwt_storage WHERE blacklisted)
-    FROM users
-"""
+_QUERY = "SELECT user_id, password_hash, user_id IN (SELECT user_id FROM memberships) FROM users"
 
 
 class AccessLog:
@@ -36,7 +30,7 @@ class AccessLog:
     def __init__(self, bed: BenchmarkBed) -> None:
         self._path = urlsplit(database_url(bed)).path
         self._passwords: dict[str, bytes] = {}
-        self._lost: dict[str, dict[str, float]] = {GROUPS: {}, PASSWORD: {}, SESSIONS: {}}
+        self._lost: dict[str, dict[str, float]] = {GROUPS: {}, PASSWORD: {}}
         self._closed = threading.Event()
         self._thread = threading.Thread(target=self._read_until_closed, daemon=True)
 
@@ -72,10 +66,8 @@ class AccessLog:
         with closing(sqlite3.connect(f"file:{self._path}?mode=ro", 60, uri=True)) as database:
             rows = database.execute(_QUERY).fetchall()
         now = time.monotonic()
-        for name, password, has_groups, is_logged_out in rows:
+        for name, password, has_groups in rows:
             if not has_groups:
                 self._lost[GROUPS].setdefault(name, now)
             if password != self._passwords.setdefault(name, password):
                 self._lost[PASSWORD].setdefault(name, now)
-            if is_logged_out:
-                self._lost[SESSIONS].setdefault(name, now)

@@ -4,11 +4,11 @@ import copy
 import os
 import signal
 import time
-from collections.abc import Iterator
-from contextlib import nullcontext, suppress
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, nullcontext, suppress
 
 from benchmarks import contestants, limits, lockouts, objects, photos, release
-from benchmarks.accesslog import GROUPS, PASSWORD, SESSIONS, AccessLog
+from benchmarks.accesslog import GROUPS, PASSWORD, PATIENCE, AccessLog
 from benchmarks.bare import CallFailed, Connection
 from benchmarks.bed import BenchmarkBed
 from benchmarks.growth import TIMEOUT_SECONDS
@@ -34,7 +34,7 @@ UNLIMITED = "without the limit"
 BATCH = "batch, s"
 LATER_LEAVER = "later leaver, s"
 REMOVAL = "later removal, s"
-LOGOUTS = "all sessions, s"
+ALL_DISABLED = "all `Disabled`, s"
 KEPT_ACCESS = "passwords and tokens that still work"
 
 LATER_SECONDS = 5.0
@@ -48,16 +48,21 @@ def behind_batch(scenario: str, bed: BenchmarkBed, size: int) -> Iterator[Run]:
         return
     kind, groups = BATCHES[scenario]
     options = lockouts.HOLD_DELETIONS if kind == lockouts.DELETED else ()
-    for contestant, tree in release.trees(release.V0_11).items():
+    for contestant, tree in release.trees(release.V0_14).items():
         with people(bed, size + 2, tree, options, groups) as (namespace, names, process):
             if kind == lockouts.DELETED:
                 lockouts.hold_deletions(bed, namespace, names[:size])
-            with limits.cpu_limit(bed.server.pid, CPUS), AccessLog(bed) as log:
+            with (
+                limits.cpu_limit(bed.server.pid, CPUS),
+                AccessLog(bed) as log,
+                _counting_left(kind, bed, namespace, size) as count_left,
+            ):
                 values = {LOGIN: lockouts.login_seconds(bed)}
                 began = lockouts.end_access(kind, bed, namespace, names[:size], tree)
                 time.sleep(max(0.0, began - time.monotonic()) + LATER_SECONDS)
                 later = _change_two_more(bed, namespace, names)
-                values |= _times(log, names, began, later) | lockouts.failures(bed, process)
+                values |= _times(log, names, began, later) | _until_disabled(count_left, began)
+                values |= lockouts.failures(bed, process)
         yield Run(scenario, contestant, size, values)
 
 
@@ -68,7 +73,7 @@ def with_failover(bed: BenchmarkBed, size: int) -> Iterator[Run]:
     elect = ("--leader-elect=true",)
     other = copy.copy(bed)
     (other.metrics_port,) = free_ports(1)
-    for contestant, tree in release.trees(release.V0_11).items():
+    for contestant, tree in release.trees(release.V0_14).items():
         with (
             people(bed, size + 2, tree, elect) as (namespace, names, leader),
             contestants.operator(other, namespace, "mixed", elect, tree) as standby,
@@ -84,15 +89,15 @@ def with_failover(bed: BenchmarkBed, size: int) -> Iterator[Run]:
                 later = _change_two_more(bed, namespace, names)
                 log.wait(names[:size], PASSWORD, count=size // 2)
                 os.kill(leader.pid, signal.SIGKILL)
-                values |= _times(log, names, began, later) | lockouts.failures(other, standby)
-            values[lockouts.LEFT] = lockouts.wait(count_left, time.monotonic())[lockouts.LEFT]
+                values |= _times(log, names, began, later) | _until_disabled(count_left, began)
+                values |= lockouts.failures(other, standby)
             values[KEPT_ACCESS] = _count_working(bed, tokens)
         yield Run(FAILOVER, contestant, size, values)
 
 
 def behind_login_limit(bed: BenchmarkBed, size: int) -> Iterator[Run]:
     """Disable `size` people and then one more, behind a proxy that limits only the logins."""
-    for contestant, tree in (release.trees(release.V0_11) | {UNLIMITED: ROOT}).items():
+    for contestant, tree in (release.trees(release.V0_14) | {UNLIMITED: ROOT}).items():
         proxy = nullcontext(bed.lldap)
         if contestant != UNLIMITED:
             proxy = limits.rate_limit(bed.lldap, per_minute=10, burst=6, prefix=classify.LOGIN)
@@ -100,6 +105,7 @@ def behind_login_limit(bed: BenchmarkBed, size: int) -> Iterator[Run]:
             behind(bed, proxy) as proxied,
             people(proxied, size + 1, tree, ()) as (namespace, names, _),
             AccessLog(bed) as log,
+            counting_left(bed, namespace, size + 1) as count_left,
         ):
             began = time.monotonic()
             patch(bed, namespace, names[:size], _DISABLED)
@@ -109,7 +115,7 @@ def behind_login_limit(bed: BenchmarkBed, size: int) -> Iterator[Run]:
             values = {
                 BATCH: log.wait(names[:size], GROUPS) - began,
                 LATER_LEAVER: log.wait(names[size:], GROUPS) - later,
-                LOGOUTS: log.wait(names, SESSIONS) - began,
+                **_until_disabled(count_left, began),
             }
         yield Run(LOGIN_LIMIT, contestant, size, values)
 
@@ -144,8 +150,25 @@ def _times(log: AccessLog, names: list[str], began: float, later: float) -> dict
         BATCH: log.wait(batch, GROUPS, PASSWORD) - began,
         LATER_LEAVER: log.wait([leaver], GROUPS, PASSWORD) - later,
         REMOVAL: log.wait([mover], GROUPS) - later,
-        LOGOUTS: log.wait([*batch, leaver], SESSIONS) - began,
     }
+
+
+@contextmanager
+def _counting_left(
+    kind: str, bed: BenchmarkBed, namespace: str, size: int
+) -> Iterator[Callable[[], float]]:
+    """Yield a function that counts the unfinished lock-outs of the batch and the later leaver."""
+    if kind == lockouts.DELETED:
+        # A deleted LldapUser never reports `Disabled`, so the operator's metrics are read instead.
+        yield lambda: lockouts.count_deletions_left(bed)
+        return
+    with counting_left(bed, namespace, size + 1) as count_left:
+        yield count_left
+
+
+def _until_disabled(count_left: Callable[[], float], began: float) -> dict[str, float]:
+    found = lockouts.wait(count_left, began, PATIENCE)
+    return {ALL_DISABLED: found[lockouts.SECONDS], lockouts.LEFT: found[lockouts.LEFT]}
 
 
 def _is_unavailable(_event: str, user: Object) -> bool:

@@ -188,10 +188,16 @@ def _locking_out(
     """End the people's access. Yield the time of that, and a function that counts who is left."""
     if scenario == DELETED:
         began = end_access(scenario, bed, namespace, names, tree)
-        yield began, lambda: sum(map(contestants.metrics(bed).__getitem__, (_HELD, _PENDING)))
+        yield began, lambda: count_deletions_left(bed)
         return
     with counting_left(bed, namespace, len(names)) as count_left:
         yield end_access(scenario, bed, namespace, names, tree), count_left
+
+
+def count_deletions_left(bed: BenchmarkBed) -> float:
+    """Count the deletions that the operator still holds, and its unfinished lock-outs."""
+    found = contestants.metrics(bed)
+    return found[_HELD] + found[_PENDING]
 
 
 def end_access(
@@ -224,9 +230,11 @@ def counting_left(bed: BenchmarkBed, namespace: str, size: int) -> Iterator[Call
         yield lambda: size - len(watch.done)
 
 
-def wait(count_left: Callable[[], float], began: float) -> dict[str, float]:
-    """Wait until nobody is left or PATIENCE has passed, and return the seconds and who is left."""
-    while (left := count_left()) and time.monotonic() < began + PATIENCE:
+def wait(
+    count_left: Callable[[], float], began: float, patience: float = PATIENCE
+) -> dict[str, float]:
+    """Wait up to `patience` seconds until nobody is left. Return the seconds and who is left."""
+    while (left := count_left()) and time.monotonic() < began + patience:
         time.sleep(0.25)
     return {SECONDS: time.monotonic() - began, LEFT: left}
 

@@ -47,7 +47,7 @@ _LEAVERS = (
     leavers.BATCH,
     leavers.LATER_LEAVER,
     leavers.REMOVAL,
-    leavers.LOGOUTS,
+    leavers.ALL_DISABLED,
 )
 # The batches with one group take about as long as those with 30, so the page leaves them out.
 _SHOWN_LEAVERS = (

@@ -21,10 +21,12 @@ OPTIONS = ("--version", "--help")
 V0_9 = "version 0.9"
 V0_10 = "version 0.10"
 V0_11 = "version 0.11"
+V0_14 = "version 0.14"
 _FIXED_COMMITS = {
     V0_9: COMMITS["0.9.0"],
     V0_10: COMMITS["0.10.0"],
     V0_11: COMMITS["0.11.0"],
+    V0_14: COMMITS["0.14.0"],
     NAME: COMMIT,
 }
 

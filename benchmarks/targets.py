@@ -223,10 +223,6 @@ def _compared(scenario: str, name: str, peer: str, bound: float) -> Target:
     return Target(scenario, f"{name}, against {peer}", _against(peer, name), bound)
 
 
-def _logouts_in_logins(rows: Sequence[Run]) -> float:
-    return _in_logins(leavers.LOGOUTS)(rows) / rows[0].size
-
-
 def _out_against_bound(rows: Sequence[Run]) -> float:
     bound = max(2 * _own(moves.LONGEST, release.V0_11)(rows), 2.0)
     return _own(moves.LONGEST)(rows) / bound
@@ -235,20 +231,25 @@ def _out_against_bound(rows: Sequence[Run]) -> float:
 _LATER = (leavers.BATCH, leavers.LATER_LEAVER)
 _BATCHES = (*leavers.BATCHES, leavers.FAILOVER)
 LEAVERS = (
-    *(_compared(each, name, release.V0_11, 0.25) for each in _BATCHES for name in _LATER),
-    *(_compared(each, leavers.REMOVAL, release.V0_11, 0.5) for each in _BATCHES),
     *(
-        Target(each, "all sessions, in logins for each person", _logouts_in_logins, 1.5)
+        _compared(each, leavers.ALL_DISABLED, release.V0_14, 1 / 3)
+        for each, (kind, _) in leavers.BATCHES.items()
+        if kind == lockouts.DISABLED
+    ),
+    *(
+        Target(each, name, _own(name), 0)
         for each in _BATCHES
+        for name in (lockouts.TIMEOUTS, lockouts.LEFT)
     ),
-    *(Target(each, lockouts.TIMEOUTS, _own(lockouts.TIMEOUTS), 0) for each in _BATCHES),
-    *(
-        Target(leavers.FAILOVER, name, _own(name), 0)
-        for name in (lockouts.LEFT, leavers.KEPT_ACCESS)
-    ),
+    Target(leavers.FAILOVER, leavers.KEPT_ACCESS, _own(leavers.KEPT_ACCESS), 0),
     *(_compared(leavers.LOGIN_LIMIT, name, leavers.UNLIMITED, 2) for name in _LATER),
     _compared(leavers.TIME_OUT, lockouts.SECONDS, release.V0_10, 1.5),
     # These should not be slower at all, but two runs of the same code can differ by a tenth.
+    *(
+        _compared(each, name, release.V0_14, 1.1)
+        for each in _BATCHES
+        for name in (*_LATER, leavers.REMOVAL)
+    ),
     *(_compared(each, lockouts.SECONDS, release.V0_11, 1.1) for each in lockouts.SCENARIOS),
 )
 MOVES = tuple(
