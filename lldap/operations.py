@@ -342,8 +342,8 @@ class Client:
         Raises UniqueViolation if that schema has a custom attribute with this name, even with a
         different type. lldap accepts the names of most built-in attributes, such as `mail`.
 
-        Builds of lldap after 0.6.3 first check the other schema. If it has this name with a
-        different type, the error is Unclassified.
+        From 0.6.4 on, lldap first checks the other schema. If it has this name with a different
+        type, the error is Unclassified.
         """
         variables = {
             "name": attribute.name,

@@ -265,7 +265,7 @@ EXPIRY_IS_A_TIME: Final = Rule(
 )
 EXPIRES: Final = Column(name="Expires", path=".spec.expiresAt", priority=1)
 
-# The names of the built-in attributes of lldap 0.6.3, in lower case as lldap stores them.
+# The names of the built-in attributes of lldap, in lower case as lldap stores them.
 USER_READ_ONLY: Final = (
     "creation_date",
     "modified_date",

@@ -1,6 +1,6 @@
 """Provides the instructions for lldap's web UI that the operator includes in its messages.
 
-The phrases describe the pages and buttons of lldap 0.6.3. Each begins in lower case, so that it can
+The phrases describe the pages and buttons of lldap 0.6.4. Each begins in lower case, so that it can
 continue a sentence. The phrases are short because the message of a condition has a maximum length.
 """
 

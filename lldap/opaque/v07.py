@@ -1,4 +1,4 @@
-"""The OPAQUE client for opaque-ke 0.7, which works with lldap 0.6.0 to 0.6.3.
+"""The OPAQUE client for opaque-ke 0.7, which works with lldap 0.6.0 to 0.6.4.
 
 The client sends a blinded password, and the server applies its secret key to it. The server does
 not learn the password, and the client does not learn the key. The client unblinds the result and

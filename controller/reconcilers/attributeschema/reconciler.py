@@ -89,8 +89,8 @@ class AttributeSchemaReconciler:
     def _raise_if_type_conflicts(self, spec: AttributeSchemaSpec) -> None:
         """Raise if the attribute is missing, and the other target has its name with another type.
 
-        The targets are users and groups. An LDAP schema has one type for each name, so builds of
-        lldap after 0.6.3 refuse to add the second attribute. The operator refuses that on every
+        The targets are users and groups. An LDAP schema has one type for each name, so from 0.6.4
+        on, lldap refuses to add the second attribute. The operator refuses that on every
         version, so that the same manifests work after an upgrade of lldap. An attribute that exists
         already is accepted, because lldap serves it and cannot change or rename it.
         """

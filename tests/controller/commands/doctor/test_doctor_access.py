@@ -71,7 +71,7 @@ def test_doctor_reports_locked_out_account_that_regained_group_or_password(bed, 
     assert (code, "but can still log in: ann\n" in said) == (1, True)
 
 
-@pytest.mark.parametrize("has_dates", [True, False], ids=["0.6.3", "0.6.2"])
+@pytest.mark.parametrize("has_dates", [True, False], ids=["with dates", "0.6.2"])
 @pytest.mark.parametrize("why", ["disabled", "deleted", "disabled and deleted"])
 def test_doctor_advises_waiting_while_only_the_logout_is_missing(bed, why, has_dates):
     bed.lldap.hooks += [] if has_dates else [without_dates]
@@ -118,7 +118,7 @@ def test_doctor_advises_no_restart_if_a_lock_out_ends_after_it_has_read_lldap(be
 @pytest.mark.parametrize(
     ("hooks", "words"),
     [([], "but can still log in"), ([without_dates], "so they may be able to log in")],
-    ids=["0.6.3", "0.6.2"],
+    ids=["with dates", "0.6.2"],
 )
 def test_doctor_warns_of_a_login_if_the_lock_out_cannot_replace_the_password(bed, hooks, words):
     bed.lldap.hooks += hooks

@@ -99,7 +99,7 @@ def test_one_schema_reports_mismatch_when_user_and_group_schemas_disagree_on_typ
 def with_two_types(setup):
     """Return a bed with Ready schemas for one name that lldap has with two types.
 
-    lldap 0.6.3 allows that. The sandbox refuses it like later builds, so write to its table.
+    lldap before 0.6.4 allows that. The sandbox refuses it, so write to its table.
     """
     bed = bed_for(setup)
     make_attribute(bed, "department", "INTEGER")
