@@ -1,7 +1,7 @@
 ##@ Tests with other software
 
-real-lldap: $(STAMP) ## run the main test cases on both a real and the simulated lldap; URL= is an lldap that the tests may change
-	$(BIN)/python -m tests.e2e.reallldap $(URL)
+real-lldap: $(STAMP) ## run the main test cases on both a real and the simulated lldap; URL= is an lldap that the tests may change; OLDER=1 if it is before 0.6.4
+	$(BIN)/python -m tests.e2e.reallldap $(URL)$(if $(OLDER), --before-0-6-4)
 
 linux-test: $(STAMP) ## test the Linux guide with Debian's SSSD, nslcd and sshd, in Linux namespaces (needs root, debootstrap, kubectl, LLDAP_SERVERS)
 	$(BIN)/python -m tests.e2e.linux logins

@@ -80,6 +80,7 @@ def main():
     parser.add_argument("url")
     parser.add_argument("--case", choices=CASES, action="append")
     parser.add_argument("--show", action="store_true", help="print what was seen, too")
+    parser.add_argument("--before-0-6-4", action="store_true", help="the real lldap is that old")
     arguments = parser.parse_args()
     failed = 0
     with ExitStack() as stack:
@@ -88,7 +89,9 @@ def main():
             plane = stack.enter_context(ControlPlane(Path(os.environ[ASSETS_VARIABLE])))
             plane.install(ROOT / "deploy/crds")
         for name in arguments.case or CASES:
-            expected = play(CASES[name], Bed())
+            simulated = Bed()
+            simulated.lldap.is_before_0_6_4 = arguments.before_0_6_4
+            expected = play(CASES[name], simulated)
             with real_bed(arguments.url, plane) as bed:
                 seen = play(CASES[name], bed)
             found = list(differences(expected, seen))

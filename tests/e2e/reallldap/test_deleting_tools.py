@@ -12,7 +12,7 @@ from tests.e2e.reallldap.__main__ import real_bed
 from tests.e2e.reallldap.bed import LldapAdmin
 from tests.e2e.reallldap.people import GROUP, OWN, USER
 from tests.e2e.reallldap.recyclebin import recycled_names
-from tests.e2e.reallldap.servers import VERSIONS, needs_servers, running_lldap
+from tests.e2e.reallldap.servers import NEWEST, needs_servers, running_lldap
 from tests.support.docshell import Shell
 from tests.support.envtest import wait_until
 from tests.support.helm import HELM, NO_HELM
@@ -38,7 +38,7 @@ spec:
 
 @pytest.fixture(scope="module")
 def url():
-    with running_lldap(max(each for each in VERSIONS if each[0].isdigit())) as (url, _):
+    with running_lldap(NEWEST) as (url, _):
         yield url
 
 

@@ -6,7 +6,7 @@ import yaml
 from controller.api import API_VERSION
 from controller.configuration.values import MassDeletionScope
 from tests.e2e.reallldap.__main__ import real_bed
-from tests.e2e.reallldap.servers import VERSIONS, needs_servers, running_lldap
+from tests.e2e.reallldap.servers import NEWEST, needs_servers, running_lldap
 from tests.support.access import password_in, warnings
 from tests.support.docshell import Shell
 from tests.support.helm import HELM, NO_HELM, is_helm_3
@@ -30,7 +30,7 @@ APPS = {"till", "stock", "orders"}
 
 @pytest.fixture(scope="module")
 def url():
-    with running_lldap(max(each for each in VERSIONS if each[0].isdigit())) as (url, _):
+    with running_lldap(NEWEST) as (url, _):
         yield url
 
 

@@ -16,7 +16,7 @@ from controller.access.grants import parse_record
 from controller.api.names import GRANTS_ATTRIBUTE, RECONCILE_AT_ANNOTATION
 from tests.compat.upgrade.releases import variables_to_run
 from tests.e2e.reallldap.installation import Installation
-from tests.e2e.reallldap.servers import SERVERS, needs_servers
+from tests.e2e.reallldap.servers import NEWEST, SERVERS, needs_servers
 from tests.support.docpages import DOCS, blocks
 from tests.support.envtest import wait_until
 from tests.support.manifestfiles import user
@@ -26,7 +26,7 @@ from tests.support.planning import apply_object
 
 pytestmark = [needs_servers, pytest.mark.slow, pytest.mark.envtest]
 
-SERVER = max(SERVERS, key=lambda name: name.endswith("mariadb"), default="")
+SERVER = max([NEWEST, *SERVERS], key=lambda name: name.endswith("mariadb"))
 GROUP = "LldapGroup"
 READERS = "default--lldap-strict-readonly"
 GRANTS = 400

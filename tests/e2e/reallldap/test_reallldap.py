@@ -10,7 +10,7 @@ from lldap.transport import COMPRESSED_ABOVE
 from sandbox.lldap.server import Lldap
 from tests.e2e.reallldap.__main__ import differences, play, real_bed
 from tests.e2e.reallldap.cases import CASES
-from tests.e2e.reallldap.servers import on_real_servers
+from tests.e2e.reallldap.servers import is_before_0_6_4, on_real_servers
 from tests.support.accounts import refused, without_dates
 from tests.support.bed import ADMIN_PASSWORD, Bed
 from tests.support.clock import FakeClock
@@ -19,34 +19,35 @@ from tests.support.migration import picture
 
 
 @functools.cache
-def expected(name, has_dates):
+def expected(name, has_dates, is_older):
     bed = Bed()
+    bed.lldap.is_before_0_6_4 = is_older
     if not has_dates:
         bed.lldap.hooks.append(without_dates)
         bed.start()
     return play(CASES[name], bed)
 
 
-def on_http(name, url, *, has_dates=True):
+def on_http(name, url, *, has_dates=True, is_older=False):
     """Run a scenario on the lldap at `url`, and return the differences from the sandbox's run."""
     with real_bed(url, None) as bed:
-        return list(differences(expected(name, has_dates), play(CASES[name], bed)))
+        return list(differences(expected(name, has_dates, is_older), play(CASES[name], bed)))
 
 
 @pytest.fixture
-def on_mariadb(request):
-    return request.node.callspec.params["real_server"].endswith("+mariadb")
+def on_mariadb(server_name):
+    return server_name.endswith("+mariadb")
 
 
 @on_real_servers
 @pytest.mark.parametrize("name", CASES)
 @pytest.mark.sampled(every=2, ci=2)
 def test_scenario_gives_equal_results_on_real_lldap_and_sandbox(
-    real_server, name, on_mariadb, request
+    real_server, name, on_mariadb, server_name
 ):
     # lldap 0.6.2 reports no modification dates, so hide them in the sandbox's run too.
-    has_dates = not request.node.callspec.params["real_server"].startswith("0.6.2")
-    found = on_http(name, real_server, has_dates=has_dates)
+    has_dates = not server_name.startswith("0.6.2")
+    found = on_http(name, real_server, has_dates=has_dates, is_older=is_before_0_6_4(server_name))
     refused_there = ["  step 1 group istanbul:\n    sandbox True\n    real    False"]
     assert found == (refused_there if on_mariadb and name == "accents" else [])
 

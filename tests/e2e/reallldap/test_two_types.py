@@ -1,10 +1,10 @@
-"""Tests moving in a real lldap that has one attribute name with two types, as 0.6.3 allows."""
+"""Tests moving in a real lldap that has one attribute name with two types (before 0.6.4)."""
 
 from pathlib import Path
 
 from tests.e2e.reallldap.__main__ import real_bed
 from tests.e2e.reallldap.bed import LldapAdmin
-from tests.e2e.reallldap.servers import on_real_servers
+from tests.e2e.reallldap.servers import on_real_servers, release_of
 from tests.support import docsetups
 from tests.support.commandline import run_on, settings_of
 from tests.support.migration import apply_text
@@ -21,17 +21,18 @@ ADD = """mutation {
 @on_real_servers
 @with_both_setups
 def test_adopted_files_validate_plan_and_apply_when_attribute_has_two_types(
-    real_server, setup, tmp_path, monkeypatch
+    real_server, setup, tmp_path, monkeypatch, server_name
 ):
     monkeypatch.chdir(tmp_path)
     with real_bed(real_server, None) as bed:
         web_ui = LldapAdmin(bed)
         assert web_ui.ask(ADD % ("User", "INTEGER")) == {"addUserAttribute": {"ok": True}}
         second = web_ui.ask(ADD % ("Group", "STRING"))
-        if second != {"addGroupAttribute": {"ok": True}}:
-            # This lldap is newer than 0.6.3, so it cannot get into that state.
+        if not () < release_of(server_name) < (0, 6, 4):
+            # Later releases and the branch of "opaque4" cannot get into that state.
             assert "single type" in second[0]
             return
+        assert second == {"addGroupAttribute": {"ok": True}}
         web_ui.make_user("bob")
         web_ui.save_user("bob", gidnumber=["100"])
         web_ui.save_group(web_ui.make_group("staff"), gidnumber=["200"])

@@ -197,6 +197,7 @@ def test_plan_event_and_doctor_warn_when_last_admin_is_disabled(site):
         site.type(APPLY)
         site.web_ui = LldapAdmin(site, "admin", site.type("kubectl lldap password admin").strip())
         site.set_password("admin", ADMIN_PASSWORD)
+        site.web_ui = LldapAdmin(site)  # The new password has ended the earlier session.
     site.type(DOCTOR)
 
 
