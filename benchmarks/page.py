@@ -86,8 +86,6 @@ def write_pages(docs: Path, kept: Kept, only: Collection[str] = ()) -> None:
         docs / "performance.md",
         only,
         speed=_table([row for row in of(*_TIMED) if row not in baselines], _COSTS, kept.runs),
-        waits=_table(own(*waits.SCENARIOS), _WAITS),
-        idle=_idle_table(of(*_IDLE)),
     )
     _replace_tables(
         docs / "benchmarks.md",
@@ -95,6 +93,8 @@ def write_pages(docs: Path, kept: Kept, only: Collection[str] = ()) -> None:
         baselines=_table(baselines, _COSTS, kept.runs),
         requests=_table(own(*_COMPARED), _PER_USER),
         change=_table(changes, ("p50 ms", "p99 ms")),
+        waits=_table(own(*waits.SCENARIOS), _WAITS),
+        idle=_idle_table(of(*_IDLE)),
         lockouts=_table(own(*lockouts.SCENARIOS, leavers.TIME_OUT), _LOCK_OUTS),
         leavers=_table(own(*_SHOWN_LEAVERS), _LEAVERS),
         moves=_table(own(*moves.SCENARIOS), (moves.PEOPLE, moves.LONGEST)),

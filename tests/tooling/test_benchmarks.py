@@ -71,11 +71,11 @@ def test_write_pages_puts_each_result_on_a_single_page_and_removes_old_results(t
 
     full, empty = written(RUNS), written([])
     assert "## Polling" in empty[0]
-    assert full[0] - empty[0] == {
-        "| new users | 1,000 | 10 | 4 |  |",
+    assert full[0] - empty[0] == {"| new users | 1,000 | 10 | 4 |  |"}
+    assert full[1] - empty[1] == {
+        "| new users: kopf | 1,000 | 11 | 5 |  |",
         f"| {guest.REFUSED} | {guest.LOGINS} | 35,000 |",
     }
-    assert full[1] - empty[1] == {"| new users: kopf | 1,000 | 11 | 5 |  |"}
 
 
 def test_write_pages_leaves_the_other_tables_if_one_table_is_named(tmp_path):
