@@ -124,6 +124,7 @@ nav:
           - Membership rules: reference/access.md
           - Rules for passwords: reference/passwords.md
           - Rules of validate and plan: reference/plan.md
+          - Repairs after late writes: reference/late-writes.md
           - What a tenant cannot do: reference/tenant-safety.md
   - Contributing:
       - What the reconcilers do: reconcilers.md

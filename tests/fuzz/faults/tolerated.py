@@ -1,6 +1,6 @@
 """Lists the ways in which a run with faults may end differently from the run without faults.
 
-Most differences come from delayed writes; see "Late writes" in docs/reliability.md. In addition, an
+Most differences come from delayed writes; see docs/reference/late-writes.md. In addition, an
 owner attribute may be left behind after a failed call to lldap. When an entry is retained or
 released, or its object moves to another instance, the operator tries to remove that attribute but
 does not wait for an unresponsive lldap.
