@@ -1,5 +1,7 @@
 """Names the pages and sections of the manual that several tests run."""
 
+import re
+
 from tests.docs.household import START
 from tests.support.docpages import DOCS, blocks
 
@@ -11,15 +13,28 @@ CREATE_USER, ONE_ADMIN_ROUTE = "## Create a user", "## The setup for one admin"
 INSTALL = DOCS / "run/install.md"
 OPTIONS = DOCS / "run/install-options.md"
 MAINTENANCE = DOCS / "run/maintenance.md"
-_TRY = "### Try the plugin"
+_STANDBY = "### Add a standby replica"
 INSTALLERS = {
     "Helm": (START, {"start": WITH_HELM, "stop": ADOPT}),
     "Kustomize": (OPTIONS, {"start": "### Kustomize for one admin", "stop": "## Helm"}),
-    "raw manifest": (OPTIONS, {"start": "### Raw manifest for one admin", "stop": _TRY}),
+    "raw manifest": (OPTIONS, {"start": "### Raw manifest for one admin", "stop": _STANDBY}),
 }
 """The page and the section in which each installer installs the setup for one admin."""
-TRY_THE_PLUGIN = {"start": _TRY, "stop": "## Kustomize"}
-"""The section of OPTIONS in which erik gets an account, as in the README's picture."""
+TRY_THE_PLUGIN = """\
+kubectl lldap adopt --output accounts
+kubectl lldap create user erik --email erik@example.org --group family --output accounts
+kubectl apply --server-side -R -f accounts
+kubectl lldap password erik
+kubectl lldap access --user erik
+kubectl lldap disable erik --output accounts
+kubectl lldap enable erik --output accounts
+"""
+"""Commands that check an installation of the setup for one admin, by giving erik an account."""
+USERS = DOCS / "guides/users.md"
+LOCK_OUT, END_LOCK_OUT = re.findall(
+    r"(?m)^kubectl -n people patch (?:.*\\\n)?.*", USERS.read_text()
+)
+"""The two commands that disable and enable carol without her file."""
 (ONE_ADMIN_KUSTOMIZATION,) = (e.text for e in blocks(OPTIONS) if "setups/one-admin" in e.text)
 (APPLY_AGAIN,) = (block.text for block in blocks(START) if "people && " in block.text)
 

@@ -83,7 +83,8 @@ def install_sample_lldap(reader):
 
 
 def try_the_plugin(reader):
-    reader.go(OPTIONS, **TRY_THE_PLUGIN)
+    code, output = reader.shell.run(TRY_THE_PLUGIN, reader._meanwhile)
+    assert code == 0, output
     password = run(reader, FIRST_PASSWORD.replace("alice", "erik"))
     assert reader.nodes.lldap.login("erik", password) == 200
 

@@ -15,6 +15,7 @@ from tests.docs.readme import (
     edit_settings,
     follow_default_route,
 )
+from tests.docs.sections import LOCK_OUT
 from tests.support.cluster import new_cluster
 from tests.support.docnodes import cluster_walk
 from tests.support.docpages import DOCS, ROOT, blocks, prose
@@ -137,7 +138,7 @@ def release(engineer):
 
 
 def disable(engineer):
-    engineer.follow('"disabled": true')
+    engineer.type(LOCK_OUT.replace("carol", "dana"))
     engineer.await_reason("Disabled")
     assert engineer.lldap.login("dana", PASSWORD) == 401
 

@@ -21,7 +21,6 @@ from tests.docs.sections import (
     ADOPT,
     BACK_OUT,
     INSTALLERS,
-    OPTIONS,
     QUICK_START,
     TRY_THE_PLUGIN,
     WITH_HELM,
@@ -105,7 +104,7 @@ class FirstSteps:
         return password
 
     def _follow_readme(self, reader, lldap):
-        reader.go(OPTIONS, **TRY_THE_PLUGIN)
+        reader.type(TRY_THE_PLUGIN)
         assert lldap.login("erik", self._stored("erik")), "erik cannot log in"
         wait(lambda: lldap.content()["erik"].groups == ["family"], "erik is back in his group")
         said = reader.type("kubectl lldap doctor")

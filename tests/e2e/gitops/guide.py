@@ -4,10 +4,13 @@ import os
 import subprocess
 from pathlib import Path
 
+from tests.docs.sections import END_LOCK_OUT, LOCK_OUT
 from tests.support.docpages import DOCS, blocks
 from tests.support.kustomize import KUBECTL
 
 GUIDE = DOCS / "guides" / "gitops.md"
+# The guide links to these commands of the guide to users.
+LINKED = [each.replace("carol", "bob") for each in (LOCK_OUT, END_LOCK_OUT)]
 
 
 def run_block(kubeconfig, *words, folder=None, **names):
@@ -15,7 +18,7 @@ def run_block(kubeconfig, *words, folder=None, **names):
 
     Each keyword in `names` is replaced with its value in the block's text first.
     """
-    commands = (block.text for block in blocks(GUIDE) if block.language == "sh")
+    commands = [block.text for block in blocks(GUIDE) if block.language == "sh"] + LINKED
     (text,) = (each for each in commands if all(word in each for word in words))
     for name, replacement in names.items():
         text = text.replace(name, replacement)
