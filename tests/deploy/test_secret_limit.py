@@ -94,10 +94,10 @@ def affected(old):
     )
 
 
-def test_upgrade_page_detects_and_repairs_a_restricted_operator_of_0_9(plane, old):
+def test_changelog_detects_and_repairs_a_restricted_operator_of_0_9(plane, old):
     check, repair = (
         shlex.split(block.text.replace("\\\n", "").replace("deploy/", f"{DEPLOY}/"))[1:]
-        for block in blocks(DOCS / "run/upgrade.md")
+        for block in blocks(DOCS.parent / "CHANGELOG.md")
         if "test_secret_limit.py" in block.not_run
     )
     with acting_as(plane, OPERATOR) as operator:

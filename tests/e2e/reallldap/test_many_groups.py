@@ -17,7 +17,7 @@ from controller.api.names import GRANTS_ATTRIBUTE, RECONCILE_AT_ANNOTATION
 from tests.compat.upgrade.releases import variables_to_run
 from tests.e2e.reallldap.installation import Installation
 from tests.e2e.reallldap.servers import NEWEST, SERVERS, needs_servers
-from tests.support.docpages import DOCS, blocks
+from tests.support.docpages import ROOT, blocks
 from tests.support.envtest import wait_until
 from tests.support.manifestfiles import user
 from tests.support.manygroups import group_names, person_with_grants
@@ -129,8 +129,8 @@ def disallow_two_groups(site):
 
 
 def kept_members(plane):
-    """Run the command of the page on upgrades, and return its lines by namespace and name."""
-    (block,) = (each for each in blocks(DOCS / "run/upgrade.md") if "older release" in each.text)
+    """Run the command of the changelog's upgrade steps, and return its lines by namespace and name."""
+    (block,) = (each for each in blocks(ROOT / "CHANGELOG.md") if "older release" in each.text)
     environ = os.environ | {"KUBECONFIG": str(plane.write_kubeconfig(plane.admin))}
     command = ["bash", "-c", block.text]
     done = subprocess.run(command, env=environ, capture_output=True, text=True, check=False)
