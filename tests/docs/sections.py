@@ -30,10 +30,8 @@ kubectl lldap disable erik --output accounts
 kubectl lldap enable erik --output accounts
 """
 """Commands that check an installation of the setup for one admin, by giving erik an account."""
-USERS = DOCS / "guides/users.md"
-LOCK_OUT, END_LOCK_OUT = re.findall(
-    r"(?m)^kubectl -n people patch (?:.*\\\n)?.*", USERS.read_text()
-)
+_PATCH = re.compile(r"^kubectl -n people patch (?:.*\\\n)?.*", re.MULTILINE)
+LOCK_OUT, END_LOCK_OUT = _PATCH.findall((DOCS / "guides/users.md").read_text())
 """The two commands that disable and enable carol without her file."""
 (ONE_ADMIN_KUSTOMIZATION,) = (e.text for e in blocks(OPTIONS) if "setups/one-admin" in e.text)
 (APPLY_AGAIN,) = (block.text for block in blocks(START) if "people && " in block.text)

@@ -129,7 +129,7 @@ def disallow_two_groups(site):
 
 
 def kept_members(plane):
-    """Run the command of the changelog's upgrade steps, and return its lines by namespace and name."""
+    """Run the command of the changelog, and return its lines by namespace and name."""
     (block,) = (each for each in blocks(ROOT / "CHANGELOG.md") if "older release" in each.text)
     environ = os.environ | {"KUBECONFIG": str(plane.write_kubeconfig(plane.admin))}
     command = ["bash", "-c", block.text]
