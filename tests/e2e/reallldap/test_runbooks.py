@@ -117,6 +117,37 @@ def test_mass_deletion_is_reported_until_it_is_undone_or_confirmed(site, people,
     assert "deletion delay:" not in doctor(site)
 
 
+def test_admin_from_the_web_ui_gets_her_groups_back_by_leaving_lldap_admin(site, people):
+    admin, staff = people[0], f"{site.home}-staff"
+
+    def groups(name):
+        query = "query($u: String!) {user(userId: $u) {groups {displayName}}}"
+        return {each["displayName"] for each in site.by_hand.ask(query, u=name)["user"]["groups"]}
+
+    site.group(staff)
+    apply(site, people, groups=[staff])
+    site.set_password(admin, OWN)
+    site.by_hand.add(admin, ADMINS)
+    delete(site, people)
+    site.delete("LldapGroup", staff)
+    wait_until_gone(site, people)
+    wait_until(lambda: not site.exists("LldapGroup", staff), "the LldapGroup goes", SECONDS)
+
+    site.group(staff)
+    site.user(admin, groups=[staff])
+    apply(site, people[1:], groups=[staff])
+    site.wait(USER, admin, "ProtectedAccount")
+    assert (groups(people[1]), groups(admin)) == ({staff}, {"lldap_admin"})
+
+    leave = "mutation($u: String!, $g: Int!) {removeUserFromGroup(userId: $u, groupId: $g) {ok}}"
+    site.by_hand.session.data(leave, u=admin, g=ADMINS)
+    site.wait(USER, admin)
+    site.by_hand.add(admin, ADMINS)
+    site.edit(USER, admin, "ProtectedAccount", displayName="An admin again")
+    assert groups(admin) == {staff, "lldap_admin"}
+    assert site.binds(admin, OWN)
+
+
 # --- LldapOperatorDeletionsWaiting ---------------------------------------------------------------
 
 
