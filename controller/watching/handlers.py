@@ -21,6 +21,7 @@ from controller.harness.conditions import find, is_ready, ready_of
 from controller.kubernetes.cache import (
     OUR_ANNOTATIONS,
     Cache,
+    attributes_named_by,
     included_names,
     names_in,
     on_other_target,
@@ -113,6 +114,7 @@ class KindHandler:
     | an LldapMembership is generated for spec.groups | the object, at low priority |
     | the operator's own write of the status or the finalizers comes back | not the object |
     | the object is added or removed, or `_relevant_parts` changes | usually the related objects |
+    | the last object that names an attribute is removed | its Terminating LldapAttributeSchema |
 
     Reflector threads call the handler one at a time, so it must not block. A change of the status
     alone does not raise the priority of related objects that are already queued.
@@ -199,6 +201,20 @@ class KindHandler:
             # Enqueue the deleted key too, so that the LldapGroup of a built-in group is recreated.
             self._queues.add(self._kind.kind, _key(obj), PRIORITY_LISTED)
             enqueue_users_naming(self._queues, self._cache, self._targets(obj))
+        self._enqueue_deleted_schemas(obj)
+
+    def _enqueue_deleted_schemas(self, gone: Object) -> None:
+        """Enqueue the Terminating LldapAttributeSchemas that `gone` was the last object to name.
+
+        Such a schema must not wait for its retry. If a new object named the attribute by then, as
+        after `helm uninstall` and `helm install`, the object and the schema would block each other.
+        An earlier removal enqueues nothing, because the schema would then warn of accounts and
+        groups whose deletions are about to finish.
+        """
+        for lldap_name in attributes_named_by(self._kind, gone):
+            for schema in self._cache.by_lldap_name(LLDAP_ATTRIBUTE_SCHEMA, lldap_name):
+                if schema.deleting and not self._cache.naming(lldap_name):
+                    self._queues.add(schema.kind, schema.key, PRIORITY_CHANGED)
 
     def _enqueue_after_metadata(self, key: str) -> None:
         delay = self._metadata_delays.when(key)

@@ -248,6 +248,7 @@ class AttributeSchemaDeletion:
         holders = self._holders(spec)
         if holders:
             # Objects that were deleted with the schema only wait for their namespace to be quiet.
+            # That is no reason for a Warning. The removal of the last one enqueues the schema.
             named = self.cache.naming_attribute(spec.target, spec.attribute_name)
             if seconds := max((self.recent.judge(each)[0] for each in named), default=0.0):
                 raise TooEarly(seconds + _AFTER_HOLDERS_SECONDS)

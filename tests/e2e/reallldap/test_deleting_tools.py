@@ -5,6 +5,7 @@ move its clock, so that a gap between two parts of a change is the same on a bus
 """
 
 import pytest
+import yaml
 
 from controller.api import API_VERSION
 from controller.api.names import SUCCESSOR_ANNOTATION
@@ -20,6 +21,7 @@ from tests.support.household import ADMINS
 
 pytestmark = [needs_servers, pytest.mark.slow, pytest.mark.envtest]
 
+SCHEMA = "LldapAttributeSchema"
 OF_ARGO_CD = {"argocd.argoproj.io/tracking-id": "people:any"}
 TEMPLATE = f"""
 {{{{- range .Values.people }}}}
@@ -28,10 +30,31 @@ apiVersion: {API_VERSION}
 kind: LldapUser
 metadata:
   name: {{{{ . }}}}
+  {{{{- if $.Values.keep }}}}
+  annotations:
+    helm.sh/resource-policy: keep
+  {{{{- end }}}}
 spec:
   username: {{{{ . }}}}
   email: {{{{ . }}}}@example.org
   passwordPolicy: Ignore
+  {{{{- if $.Values.room }}}}
+  attributes:
+    - name: room
+      value: [{{{{ $.Values.room }}}}]
+  {{{{- end }}}}
+{{{{- end }}}}
+{{{{- if .Values.room }}}}
+---
+apiVersion: {API_VERSION}
+kind: LldapAttributeSchema
+metadata:
+  name: room
+spec:
+  attributeName: room
+  attributeType: String
+  target: User
+  deletionPolicy: Delete
 {{{{- end }}}}
 """
 
@@ -75,30 +98,64 @@ def recycled(bed):
     return recycled_names(LldapAdmin(bed), "")
 
 
-@pytest.mark.skipif(not HELM, reason=NO_HELM)
-@pytest.mark.parametrize("people", [["tess"], ["tess", "theo", "tove"]], ids=["one", "three"])
-def test_release_can_be_installed_again_right_after_its_uninstall(bed, crds, tmp_path, people):
+@pytest.fixture
+def helm(bed, crds, tmp_path):
+    """Return a function that runs Helm with `values`, in a folder that has the chart `chart`."""
+    if not HELM:
+        pytest.skip(NO_HELM)
     shell = Shell(tmp_path, {"KUBECONFIG": str(crds.write_kubeconfig(crds.admin))}, {}, "")
     chart = shell.folder / "chart"
     (chart / "templates").mkdir(parents=True)
     (chart / "Chart.yaml").write_text("apiVersion: v2\nname: shop\nversion: 1.0.0\n")
-    (chart / "values.yaml").write_text(f"people: {people}\n")
     (chart / "templates/people.yaml").write_text(TEMPLATE)
 
-    def helm(words):
+    def run(words, **values):
+        (chart / "values.yaml").write_text(yaml.safe_dump(values))
         code, said = shell.run(f"{HELM} {words} -n {bed.home}", bed.step)
         assert code == 0, said
         bed.settle()
 
-    helm("install shop chart")
+    return run
+
+
+@pytest.mark.parametrize("people", [["tess"], ["tess", "theo", "tove"]], ids=["one", "three"])
+def test_release_can_be_installed_again_right_after_its_uninstall(bed, helm, people):
+    helm("install shop chart", people=people)
     wait_until_ready(bed, USER, people)
     before = LldapAdmin(bed).identities()
     helm("uninstall shop")
     assert bed.names(USER, bed.home) == []
-    helm("install shop chart")
+    helm("install shop chart", people=people)
     let_pass(bed, 10)
     wait_until_ready(bed, USER, people)
     assert (LldapAdmin(bed).identities() == before) is (len(people) == 3)
+
+
+@pytest.mark.parametrize("people", [["tess"], ["tess", "theo", "tove"]], ids=["one", "three"])
+def test_release_with_an_attribute_can_be_installed_again_right_after_its_uninstall(
+    bed, helm, people
+):
+    helm("install shop chart", people=people, room="attic")
+    wait_until_ready(bed, USER, people)
+    helm("uninstall shop")
+    helm("install shop chart", people=people, room="cellar")
+    let_pass(bed, 15)
+    assert bed.ready(SCHEMA, "room") == ("True", "Verified")
+    wait_until_ready(bed, USER, people)
+    for name in people:
+        assert [*bed.operator.mirror.user(name).attributes["room"]] == ["cellar"]
+
+
+def test_slow_prune_of_objects_that_helm_has_kept_loses_no_account(bed, helm):
+    people = [f"person{number}" for number in range(12)]
+    helm("install shop chart", people=people, keep=True)
+    wait_until_ready(bed, USER, people)
+    helm("uninstall shop")
+    for name in people:
+        bed.delete(USER, name)
+        let_pass(bed, 0.3)
+    bed.until(lambda: not bed.names(USER, bed.home))
+    assert recycled(bed) == {*people}
 
 
 def test_groups_of_a_deleted_namespace_are_recycled_although_the_people_follow_late(bed):

@@ -4,7 +4,7 @@ import datetime
 
 import pytest
 
-from controller.api import DRY_RUN_ANNOTATION, INSTANCE_LABEL
+from controller.api import DRY_RUN_ANNOTATION, INSTANCE_LABEL, PAUSED_ANNOTATION
 from controller.ownership.recyclestate import recycle_state
 from controller.reconcilers.massdeletion.wait import (
     LONGEST_WAIT_SECONDS,
@@ -247,15 +247,31 @@ def test_access_that_the_last_spec_takes_away_does_not_wait(last_spec):
     assert fates(bed, ["ann"]) == "g"
 
 
-def test_schema_that_is_deleted_with_its_holder_waits_without_a_warning():
+@pytest.mark.parametrize("names", [["ann"], ["ann", "bob", "cem", "dan"]], ids=["one", "four"])
+def test_schema_that_is_deleted_with_its_holders_waits_without_a_warning(names):
     bed = Bed()
     bed.schema("room", deletionPolicy="Delete")
-    bed.user("ann", attributes=[{"name": "room", "value": ["1"]}])
+    for name in names:
+        bed.user(name, attributes=[{"name": "room", "value": ["1"]}])
     bed.run(1)
-    bed.delete(USER, "ann")
+    delete(bed, names)
     bed.delete("LldapAttributeSchema", "user-room")
     bed.run(5)
     assert not bed.exists("LldapAttributeSchema", "user-room")
+    assert "AttributeInUse" not in bed.events.reasons()
+
+
+def test_schema_is_not_enqueued_while_another_deleted_object_names_its_attribute():
+    bed = Bed()
+    bed.schema("room", deletionPolicy="Delete")
+    for name in ("ann", "bob"):
+        bed.user(name, attributes=[{"name": "room", "value": ["1"]}])
+    bed.run(1)
+    bed.merge(USER, "bob", {"metadata": {"annotations": {PAUSED_ANNOTATION: "true"}}})
+    delete(bed, ["ann", "bob"])
+    bed.delete("LldapAttributeSchema", "user-room")
+    bed.run(3)
+    assert bed.names(USER, "team-a") == ["bob"]
     assert "AttributeInUse" not in bed.events.reasons()
 
 
