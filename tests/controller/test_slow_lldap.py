@@ -75,7 +75,7 @@ def test_time_out_is_reported_with_its_seconds_and_adds_no_login_or_read_of_all_
     bed.settle()
     message = bed.message("LldapUser", names[0])
     assert "timed out: no whole answer within 8 s" in message
-    assert "CPU limit" in message
+    assert "check that lldap's database runs, or else raise lldap's CPU limit" in message
     assert "LLDAP_URL" not in message
     bed.clear_logs()
     bed.run(7)
@@ -198,6 +198,16 @@ def test_doctor_names_the_cpu_limit_if_logins_take_over_a_second(seconds, slow_l
     said = " ".join(run_on(bed, "doctor").said.split())
     assert finding in said
     assert ("raise lldap's CPU limit" in said) == bool(finding)
+    assert ("check that lldap's database runs" in said) == finding.startswith("timed out")
+
+
+def test_doctor_names_the_database_if_the_check_of_passwords_times_out():
+    bed = Bed()
+    bed.settle()
+    bed.lldap.hooks.append(faults.on("/auth/opaque/login/start", faults.delay(bed.clock, 9.0)))
+    said = " ".join(run_on(bed, "doctor").said.split())
+    assert "can log in at" in said
+    assert "check that lldap's database runs, or else raise lldap's CPU limit" in said
 
 
 @pytest.mark.parametrize("is_running", [False, True], ids=["at the start", "later"])
