@@ -7,21 +7,25 @@ and for as long as the deletion is held. Confirming a deletion ends both at once
 import argparse
 from collections.abc import Sequence
 from contextlib import suppress
-from typing import Final
+from typing import Final, NoReturn
 
 from controller.access.lockout import is_locked_out, seems_locked_out
 from controller.api import LLDAP_GROUP, LLDAP_USER, RECONCILE_AT_ANNOTATION
 from controller.api.commands import command_line, folder_command, purge_command
 from controller.api.names import RECYCLE_BIN_ATTRIBUTE
+from controller.api.reasons import Reason
 from controller.commands.checks.owners import describe_coming_loss
 from controller.commands.cluster.connections import admins_of
 from controller.commands.cluster.installers import how_to_replace
+from controller.commands.cluster.owners import read_owner
+from controller.commands.refusals import describe_waiting_deletion
 from controller.commands.servers import Servers
 from controller.commands.terminal.output import complain, say
 from controller.commands.terminal.text import name_or_placeholder, printable, quoted, table
 from controller.configuration.config import CredentialsError
 from controller.configuration.settings import Settings
 from controller.dispatch.errors import explain_probe
+from controller.harness import ready_of
 from controller.kubernetes.client import Kube
 from controller.ownership.entries import Entry, admin_group_key, kind_of, name_of
 from controller.ownership.formerowner import noted_owner
@@ -73,7 +77,8 @@ def _run(arguments: argparse.Namespace, servers: Servers, directory: Directory) 
     retained = _retained_with(held, directory, settings)
     names = [n for n in arguments.confirm or () if n.lower().removeprefix("user/") not in retained]
     waiting = [each for each in own if each[1].can_be_confirmed]
-    chosen = {_full_name(each): each for each in (_find(waiting, name) for name in names)}
+    matches = (_find(waiting, name) or _refuse(servers, entries, name) for name in names)
+    chosen = {_full_name(each): each for each in matches}
     if confirmed := waiting if arguments.confirm_all else [*chosen.values()]:
         _confirm(servers, confirmed)
         if held and chosen:
@@ -144,19 +149,34 @@ def _full_name(recycled: Recycled) -> str:
     return listed_name(*recycled)
 
 
-def _find(waiting: Sequence[Recycled], name: str) -> Recycled:
+def _find(waiting: Sequence[Recycled], name: str) -> Recycled | None:
     key = group_key(name)
     found = [each for each in waiting if group_key(_full_name(each)) == key]
     found = found or [each for each in waiting if group_key(each[1].name) == key]
-    if not found:
-        raise NoMatchError(
-            f"{quoted(name)} is neither held nor in its deletion delay. Run the command without "
-            "--confirm to list the recycle bin"
-        )
     if len(found) > 1:
         choices = " or ".join(map(_full_name, found))
         raise NoMatchError(f"{quoted(name)} matches several deletions: write {choices}")
-    return found[0]
+    return found[0] if found else None
+
+
+def _refuse(servers: Servers, entries: Sequence[Entry], name: str) -> NoReturn:
+    """Raise NoMatchError for a name that matches no deletion which can be confirmed.
+
+    A deletion can also wait outside the recycle bin, as it does if only the deletion delay is set.
+    Its object is then still Terminating, and its status says what the deletion waits for.
+    """
+    for entry in entries:
+        prefix = "user" if isinstance(entry, User) else "group"
+        is_named = group_key(name) in {name_of(entry), f"{prefix}/{name_of(entry)}"}
+        owner = read_owner(servers.rest, entry) if is_named and not recycle_state(entry) else None
+        if owner and ready_of(owner.recorded).get("reason") == Reason.DELETING:
+            raise NoMatchError(
+                f"{quoted(name)} is not in the recycle bin. {describe_waiting_deletion(owner)}"
+            )
+    raise NoMatchError(
+        f"{quoted(name)} is neither held nor in its deletion delay. Run the command without "
+        "--confirm to list the recycle bin"
+    )
 
 
 def _list(recycled: Sequence[Recycled], directory: Directory, settings: Settings) -> None:

@@ -8,11 +8,12 @@ import functools
 from collections.abc import Callable, Iterable
 from typing import Final, TypeVar
 
+from controller.api import LLDAP_USER
 from controller.api.commands import FOLDER, account_command, user_command
 from controller.commands.servers import Servers
 from controller.commands.terminal.output import complain
 from controller.commands.terminal.text import name_or_placeholder, printable
-from controller.harness import Resource
+from controller.harness import Resource, ready_of
 from controller.kubernetes.client import is_forbidden
 from controller.kubernetes.resource import instance_of
 from controller.ownership.entries import lldap_name_of
@@ -102,3 +103,15 @@ def editing_command(command: str, user: Resource) -> str:
     name = lldap_name_of(user)
     options = ("-n", user.namespace, *FOLDER)
     return account_command(command, name, options=options, instance=instance_of(user.raw))
+
+
+def describe_waiting_deletion(resource: Resource) -> str:
+    """Say what a Terminating object waits for, and how to lock its account out meanwhile."""
+    ready = ready_of(resource.recorded)
+    state = f"{resource.kind} {resource.key} says {ready.get('reason')}: {ready.get('message')}"
+    if resource.kind != LLDAP_USER.kind or resource.spec.get("disabled"):
+        return state
+    return (
+        f"{state}. To lock {lldap_name_of(resource)} out while the deletion waits, apply the "
+        "object with `disabled: true`"
+    )

@@ -34,7 +34,13 @@ from controller.commands.people.users import (
     require_account,
     require_active,
 )
-from controller.commands.refusals import Batch, RefusedError, editing_command, reporting
+from controller.commands.refusals import (
+    Batch,
+    RefusedError,
+    describe_waiting_deletion,
+    editing_command,
+    reporting,
+)
 from controller.commands.servers import Servers
 from controller.commands.terminal.output import complain, say
 from controller.commands.terminal.text import printable
@@ -114,10 +120,7 @@ class _Disable:
             return new
         reason = reason_of(user)
         if reason == Reason.DELETING and not user.spec.get("disabled"):
-            raise RefusedError(
-                f"{describe_state(user)}. To lock {username} out while the deletion waits, apply "
-                "the object with `disabled: true`"
-            )
+            raise RefusedError(describe_waiting_deletion(user))
         if reason == Reason.CONFLICT and (advice := self._users.accounts.advise_in_delay(user)):
             raise RefusedError(
                 f"{username} was not disabled, because {user.key} has no account. {advice}"

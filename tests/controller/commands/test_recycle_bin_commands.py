@@ -129,6 +129,59 @@ def test_confirm_all_goes_on_after_an_entry_that_was_purged_meanwhile(deleted, m
     assert "user carol is being disabled now" in deleted.must("deletions --confirm-all")
 
 
+def test_confirming_skips_an_account_that_was_restored_and_deleted_again(deleted, monkeypatch):
+    confirm = deletions._confirm
+
+    def confirm_late(*arguments):
+        apply_text(deleted.bed, deleted.file("bob").read_text())
+        wait(deleted.bed, 10)
+        deleted.delete("bob")
+        assert "bob" in in_bin(deleted.bed)
+        confirm(*arguments)
+
+    monkeypatch.setattr(deletions, "_confirm", confirm_late)
+    assert "so it is skipped" in deleted.must("deletions --confirm bob")
+    wait(deleted.bed, 10)
+    assert deleted.logs_in("bob")
+
+
+@pytest.fixture
+def delayed(cli_bed):
+    """Return a CliBed with only a deletion delay, in which bob and the group chess wait."""
+    cli_bed.bed.configure(
+        deletion_delay_seconds=300, recycle_bin_seconds=None, mass_deletion_threshold=0
+    )
+    cli_bed.bed.group("chess")
+    wait(cli_bed.bed)
+    cli_bed.bed.delete(GROUP, "chess")
+    cli_bed.delete("bob")
+    wait(cli_bed.bed, 10)
+    return cli_bed
+
+
+@pytest.mark.parametrize("name", ["bob", "user/Bob"])
+def test_confirming_a_delay_outside_the_recycle_bin_gives_the_advice_of_disable(delayed, name):
+    advice = "To lock bob out while the deletion waits, apply the object with `disabled: true`"
+    said = delayed.must(f"deletions --confirm {name}", 1)
+    assert "LldapUser people/bob says Deleting" in said
+    assert (advice in said, advice in delayed.must("disable bob", 1)) == (True, True)
+    assert delayed.logs_in("bob")
+    apply_text(delayed.bed, delayed.file("bob").read_text() + "  disabled: true\n")
+    wait(delayed.bed, 10)
+    assert delayed.is_out("bob")
+    assert advice not in delayed.must(f"deletions --confirm {name}", 1)
+
+
+def test_confirming_a_groups_delay_outside_the_recycle_bin_shows_what_it_waits_for(delayed):
+    said = delayed.must("deletions --confirm chess", 1)
+    assert ("LldapGroup people/chess says Deleting" in said, "disabled" in said) == (True, False)
+
+
+@pytest.mark.parametrize("name", ["carol", "group/bob", "nobody"])
+def test_confirming_a_name_whose_object_is_not_deleted_says_that_nothing_waits(delayed, name):
+    assert "is neither held nor in" in delayed.must(f"deletions --confirm {name}", 1)
+
+
 @pytest.mark.parametrize("has_namesake", [False, True])
 def test_disable_names_the_command_that_ends_the_delay(deleted, has_namesake):
     if has_namesake:
