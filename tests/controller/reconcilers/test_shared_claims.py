@@ -118,6 +118,15 @@ def test_edited_entry_goes_when_file_drops_it(installed_bed, make, name, entries
     assert {k: v for k, v in live(bed, body)["spec"].items() if v is not None} == spec
 
 
+def test_manager_that_loses_its_last_entry_loses_the_list_too(bed_without_policies):
+    bed = with_groups(bed_without_policies)
+    apply(bed, ida())
+    edit(bed, ida(), groups=BOTH)
+    apply(bed, ida(groups=BOTH))
+    bed.until(lambda: 200 in writes(bed))
+    assert "kubectl-edit" not in {each["manager"] for each in managers(bed)}
+
+
 def test_file_can_drop_an_edited_value_of_an_attribute_without_a_conflict(bed_without_policies):
     bed = bed_without_policies
     apply(bed, ida(attributes=[KEY]))

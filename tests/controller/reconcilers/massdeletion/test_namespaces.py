@@ -78,10 +78,13 @@ def test_group_that_follows_the_people_after_more_than_a_minute_is_recycled(monk
     assert recycle_state(bed.operator.mirror.group_by_name("staff"))
 
 
-def test_group_waits_for_the_people_if_the_namespace_check_gets_no_answer(monkeypatch):
+@pytest.mark.parametrize(
+    "refusal", [(503, "ServiceUnavailable"), (429, "TooManyRequests"), (401, "Unauthorized")]
+)
+def test_group_waits_for_the_people_if_the_namespace_check_gets_no_answer(refusal, monkeypatch):
     bed, _ = firm(12)
     delete_only_the_groups_of_the_namespace(bed, monkeypatch)
-    answer(bed, 503, "ServiceUnavailable", is_namespace_check)
+    answer(bed, *refusal, is_namespace_check)
     bed.run(25)
     monkeypatch.undo()
     bed.run(5)
@@ -205,6 +208,16 @@ def test_deletion_stays_final_unless_the_other_object_needs_the_password(spec, s
     bed.user(name, "team-b", **spec)
     delete(bed, [name], gap=QUIET_SECONDS)
     assert ("Deleted" in bed.events.reasons(), "Recycled" in bed.events.reasons()) == (True, False)
+
+
+def test_deletion_stays_final_if_the_other_namespaces_object_is_terminating_too():
+    bed, (name,) = firm(1)
+    bed.user(name, "team-b")
+    bed.merge(USER, name, {"metadata": {"finalizers": ["example.org/other"]}}, "team-b")
+    bed.delete(USER, name, "team-b")
+    delete(bed, [name], gap=QUIET_SECONDS)
+    assert bed.exists(USER, name, "team-b")
+    assert fates(bed, [name]) == "g"
 
 
 def test_plan_predicts_that_a_moved_account_is_recycled():

@@ -3,6 +3,7 @@
 import pytest
 
 from controller.reconcilers.common.namespaces import NAMESPACE_CHECK_SECONDS
+from controller.reconcilers.massdeletion.wait import QUIET_SECONDS
 from tests.support import manifestfiles, planning
 from tests.support.bed import Bed
 from tests.support.commandline import run_on
@@ -84,6 +85,15 @@ def test_mass_deletion_leaves_the_account_alone_so_that_it_can_be_undone(bed, ga
     Directory(bed).remove("ann", "lldap_admin")
     bed.run(120, step=30)
     assert (Directory(bed).uuid("ann"), Directory(bed).members("staff")) == (uuid, {"ann"})
+
+
+def test_deletion_asks_for_no_admin_while_it_may_still_become_a_mass_deletion(bed):
+    bed.run(NAMESPACE_CHECK_SECONDS)
+    bed.delete(USER, "ann")
+    bed.run(QUIET_SECONDS - 1)
+    assert "ProtectedAccount" not in bed.events.reasons()
+    bed.run(1)
+    assert "ProtectedAccount" in bed.events.reasons()
 
 
 def retain(bed):
