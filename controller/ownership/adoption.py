@@ -13,6 +13,7 @@ from controller.configuration.values import Adoption
 from controller.harness import ReasonedError, Resource, bounded, fail
 from controller.kubernetes.cache import Cache
 from controller.kubernetes.resource import reserves_name
+from controller.ownership.copiedowner import describe_copied_owner
 from controller.ownership.entries import (
     NAME_FREED_SECONDS,
     Entry,
@@ -257,7 +258,15 @@ class AdoptionRules:
             )
         where = f" of cluster {owner_attr.cluster}, instance {owner_attr.instance}"
         advice = "Delete one of the two objects"
-        if (owner := self._ownership.owner(entry)) is not None:
+        owner = self._ownership.owner(entry)
+        if copied := describe_copied_owner(entry, owner):
+            problem, remedy = copied
+            return fail(
+                Reason.CONFLICT,
+                f"{resource.key} cannot adopt {label}: {problem}. To correct that, {remedy}",
+                after=self.retry_after(entry),
+            )
+        if owner is not None:
             where = ""
             advice = self._advise_competitor(resource, entry, owner)
         elif foreign and owner_attr.instance == self._settings.instance:

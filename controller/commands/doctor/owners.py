@@ -15,9 +15,11 @@ from controller.commands.doctor.findings import DoctorFindings
 from controller.commands.doctor.inventory import Inventory
 from controller.commands.doctor.podadvice import disable_command
 from controller.commands.terminal.text import join_names, name_or_placeholder
+from controller.harness import Resource
 from controller.ownership.adoption import last_owner
+from controller.ownership.copiedowner import describe_copied_owner
 from controller.ownership.entries import Entry, name_of
-from controller.ownership.ownerattribute import Invitation, parse_owner
+from controller.ownership.ownerattribute import Invitation, owner_uid, parse_owner
 from controller.ownership.ownerstate import OwnerState
 from controller.ownership.recyclestate import recycle_state
 from lldap import User
@@ -41,6 +43,7 @@ def check_owners(site: Inventory, findings: DoctorFindings, *, reported: list[Us
     privileged = {}
     instance = site.settings.instance
     dropped: list[Entry] = []
+    reported = [*reported, *_report_copied_owners(site, findings)]
     for entry in (
         each for each in site.entries if not recycle_state(each) and each not in reported
     ):
@@ -87,6 +90,18 @@ def check_owners(site: Inventory, findings: DoctorFindings, *, reported: list[Us
         )
     else:
         findings.ok("privileged accounts", "no other member of a built-in group lacks an LldapUser")
+
+
+def _report_copied_owners(site: Inventory, findings: DoctorFindings) -> list[User]:
+    """Report and return the accounts whose owner attribute names another account's LldapUser."""
+    by_uid: dict[str | None, Resource] = {each.uid: each for each in site.users}
+    found = []
+    for user in sorted(site.directory.users, key=name_of):
+        if copied := describe_copied_owner(user, by_uid.get(owner_uid(user.attributes))):
+            problem, remedy = copied
+            findings.attention("owners", f"no object can adopt user {user.id}: {problem}", remedy)
+            found.append(user)
+    return found
 
 
 def _has_lost_owner_in_bin(entry: Entry) -> bool:

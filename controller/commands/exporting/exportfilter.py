@@ -15,6 +15,7 @@ from controller.commands.writing.report import Report, entry_label, group_label
 from controller.kubernetes.cache import attribute_index_key
 from controller.login.record import Stage, read_record
 from controller.ownership.adoption import last_owner
+from controller.ownership.copiedowner import describe_copied_owner
 from controller.ownership.entries import Entry, is_reserved, kind_of, name_of
 from controller.ownership.ownerattribute import OwnerAttribute, OwnerOrigin, parse_owner
 from controller.ownership.ownerstate import OwnerState
@@ -57,10 +58,9 @@ class ExportFilter:
         """
         entries: list[Entry] = [*selected.users, *selected.groups]
         found = [each for each in entries if self._is_declared(each)]
-        unreadable = [e for e in found if self._live_objects.state(e) is OwnerState.UNREADABLE]
-        for entry in unreadable:
-            self._report_unreadable_owner(entry)
-        found = [e for e in found if self._live_objects.state(e) is not OwnerState.UNREADABLE]
+        for entry in found:
+            self._report_wrong_owner(entry)
+        found = [each for each in found if not self._describe_wrong_owner(each)]
         elsewhere = sum(not self._existing.find_entry(each) for each in found)
         if foreign := [e for e in found if self._live_objects.state(e) is OwnerState.OTHER_CLUSTER]:
             self._report.note(
@@ -89,16 +89,23 @@ class ExportFilter:
                 )
         return replace(selected, users=[u for u in selected.users if not self._is_declared(u)])
 
-    def _report_unreadable_owner(self, entry: Entry) -> None:
-        """Report an unparsable owner attribute, which prevents the entry from being adopted."""
+    def _describe_wrong_owner(self, entry: Entry) -> tuple[str, str] | None:
+        """Return the problem and its remedy if the owner attribute is unparsable or was copied."""
+        if self._live_objects.state(entry) is not OwnerState.UNREADABLE:
+            return describe_copied_owner(entry, self._live_objects.owner(entry))
         if isinstance(entry, User):
             steps = webui.clear_field("Users", quoted(entry.id), OWNER_ATTRIBUTE)
         else:
             steps = webui.clear_field("Groups", quoted(entry.display_name), OWNER_ATTRIBUTE)
-        why = (
-            f"its attribute {OWNER_ATTRIBUTE} is {quoted(str(parse_owner(entry.attributes)))}, "
-            f"which names no object. To correct that, {steps}"
-        )
+        value = quoted(str(parse_owner(entry.attributes)))
+        return f"its attribute {OWNER_ATTRIBUTE} is {value}, which names no object", steps
+
+    def _report_wrong_owner(self, entry: Entry) -> None:
+        """Report a wrong owner attribute, which prevents the entry from being adopted."""
+        if (wrong := self._describe_wrong_owner(entry)) is None:
+            return
+        problem, remedy = wrong
+        why = f"{problem}. To correct that, {remedy}"
         if self._undeclared:
             self._report.left_out(entry_label(entry), f"{why}. Then run this command again")
         else:

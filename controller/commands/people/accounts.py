@@ -12,11 +12,13 @@ from typing import Final
 from controller.access.specs import named_groups
 from controller.api.commands import command_line, folder_command
 from controller.commands.checks.owners import how_to_restore
+from controller.commands.cluster.owners import read_owner
 from controller.commands.servers import Servers
 from controller.configuration.config import ConfigError, CredentialsError
 from controller.harness import Resource
 from controller.kubernetes.resource import instance_of
 from controller.login.record import Stage, read_record
+from controller.ownership.copiedowner import describe_copied_owner
 from controller.ownership.entries import lldap_name_of
 from controller.ownership.ownerattribute import OwnerAttribute, parse_owner
 from controller.ownership.recyclestate import (
@@ -139,13 +141,23 @@ class Accounts:
         if name == user_key(config.lldap_admin_username):
             return "It is the operator's own account, which no object manages"
         owner_attr = parse_owner(account.attributes)
-        flags = self._servers.flags
         is_own_cluster = self._servers.settings.is_own_cluster
         if isinstance(owner_attr, OwnerAttribute) and not is_own_cluster(owner_attr.cluster):
             doctor = command_line("doctor", instance=instance)
             return f"Cluster {owner_attr.cluster} owns it: run {doctor}"
         if state := recycle_state(account):
             return _advise_in_bin(account, state, locks=locks)
+        if copied := describe_copied_owner(account, read_owner(self._servers.rest, account)):
+            problem, remedy = copied
+            return f"The account exists, but {problem}. To correct that, {remedy}"
+        return self._advise_on_flags(account, locks=locks)
+
+    def _advise_on_flags(self, account: User, *, locks: bool) -> str:
+        """Return the command or flag with which the account's LldapUser is found or written."""
+        name = account.id
+        instance = self._servers.config.lldap_instance
+        flags = self._servers.flags
+        owner_attr = parse_owner(account.attributes)
         if isinstance(owner_attr, OwnerAttribute) and flags["namespace"] not in {
             None,
             owner_attr.namespace,
