@@ -34,8 +34,8 @@ CHOSEN = "the second client's password"
 OTHER_ADDRESS = "second-client@example.net"
 RESET = "lldap-operator.lukidoescode.com/reset-password-at"
 EVERY_WAY = {"token", "refresh token", "password"}
-CURRENT = [name for name in SERVERS if not is_before_0_6_4(name)]
-OLDER = [name for name in SERVERS if is_before_0_6_4(name)]
+CURRENT = [name for name in VERSIONS if not is_before_0_6_4(name)]
+needs_current = pytest.mark.skipif(not CURRENT, reason="needs lldap 0.6.4 or later (LLDAP_SERVERS)")
 
 
 class SecondClient:
@@ -143,11 +143,11 @@ class StolenLoginBed(RealLldapBed):
         assert session.register("dana", password, version, self.stretch) == (200, 200)
 
     def follow(self, step, *, meanwhile=None):
-        """Run a step of the page, compare its output with the page, and return the last line."""
+        """Run a step of the page, compare its output with the page, and return the output."""
         code, output = self.shell.run(step.commands, meanwhile or (lambda: self.run(1)))
         assert code == 0, output
         assert not shows(step.output, output), output
-        return output.rstrip("\n").rpartition("\n")[2]
+        return output
 
     def remove_logins(self):
         """Run the SQL statements, with a username whose case differs from lldap's."""
@@ -160,7 +160,7 @@ class StolenLoginBed(RealLldapBed):
         """Do steps 2 and 3, and return the printed password."""
         if self.policy != "GenerateOnce":
             self.follow(StolenLoginPage.replace_password)
-        password = self.follow(StolenLoginPage.enable)
+        password = self.follow(StolenLoginPage.enable).splitlines()[-1]
         if self.policy == "InitialOnly":
             self.annotate("LldapUser", "dana", RESET, "1")
             self.run(3)
@@ -186,19 +186,6 @@ class StolenLoginBed(RealLldapBed):
         return closing(sqlite3.connect(urlsplit(self.server.database_url).path))
 
 
-def on_sqlite(names):
-    return [name for name in names if name in VERSIONS]
-
-
-def cases(names):
-    """Return an admin on each of the servers, and the other policies on one of them."""
-    return [(name, "GenerateOnce", True) for name in names] + [
-        (name, policy, False)
-        for name in on_sqlite(names)[-1:]
-        for policy in ("Manage", "InitialOnly")
-    ]
-
-
 def assert_only_dana_gets_the_account_back(site, client, uuid, rights):
     assert client.use_access() == set()
     password = site.give_account_back()
@@ -208,8 +195,12 @@ def assert_only_dana_gets_the_account_back(site, client, uuid, rights):
     assert site.web_ui.session.attributes("dana")["mail"] == ["dana@example.org"]
 
 
-@pytest.mark.parametrize(("name", "policy", "is_for_one_admin"), cases(CURRENT))
-def test_documented_steps_end_stolen_login_while_lldap_runs(
+@pytest.mark.parametrize(
+    ("name", "policy", "is_for_one_admin"),
+    [(name, "GenerateOnce", True) for name in SERVERS]
+    + [(name, policy, False) for name in VERSIONS for policy in ("Manage", "InitialOnly")],
+)
+def test_documented_steps_end_stolen_login_and_need_sql_only_before_0_6_4(
     name, policy, is_for_one_admin, tmp_path
 ):
     with ExitStack() as stack:
@@ -221,27 +212,14 @@ def test_documented_steps_end_stolen_login_while_lldap_runs(
         assert client.use_access() == EVERY_WAY
 
         site.follow(StolenLoginPage.disable)
-        assert_only_dana_gets_the_account_back(site, client, uuid, rights)
-
-
-@pytest.mark.parametrize(("name", "policy", "is_for_one_admin"), cases(OLDER))
-def test_stolen_login_on_older_lldap_outlasts_disabling_but_not_the_sql_statements(
-    name, policy, is_for_one_admin, tmp_path
-):
-    with ExitStack() as stack:
-        site = StolenLoginBed(stack, tmp_path, name, policy, is_for_one_admin=is_for_one_admin)
-        uuid = site.web_ui.identities()["dana"]
-        rights = log_in(site.lldap, "dana", STOLEN).rights()
-        assert (rights == "admin") == is_for_one_admin
-        client = SecondClient(site, site.server)
-        assert client.use_access() == EVERY_WAY
-
-        # The operator gets no time to undo the client's changes before lldap stops.
-        site.follow(StolenLoginPage.disable)
-        assert client.use_access() == {"refresh token", "reset link"}
-        site.server.stop()
-        site.remove_logins()
-        site.server.restart()
+        if is_before_0_6_4(name):
+            # The operator gets no time to undo the client's changes before lldap stops.
+            assert client.use_access() == {"refresh token", "reset link"}
+            site.server.stop()
+            site.remove_logins()
+            site.server.restart()
+        if is_for_one_admin:
+            assert "lldap_admin" in site.follow(StolenLoginPage.list_access)
         assert_only_dana_gets_the_account_back(site, client, uuid, rights)
 
 
@@ -257,7 +235,8 @@ def test_sql_statements_end_stolen_login_without_the_operator(name, tmp_path):
         assert client.use_access() == set()
 
 
-@pytest.mark.parametrize("name", on_sqlite(CURRENT))
+@needs_current
+@pytest.mark.parametrize("name", CURRENT)
 def test_steps_in_web_ui_end_stolen_login_without_the_operator(name, tmp_path):
     """Follow the runbook LldapOperatorLockOutFails, while the client acts between two steps."""
     with ExitStack() as stack:
@@ -276,7 +255,8 @@ def test_steps_in_web_ui_end_stolen_login_without_the_operator(name, tmp_path):
         assert client.use_access() == set()
 
 
-@pytest.mark.parametrize("name", on_sqlite(CURRENT))
+@needs_current
+@pytest.mark.parametrize("name", CURRENT)
 def test_documented_steps_end_stolen_login_again_after_restore_of_older_database(name, tmp_path):
     with ExitStack() as stack:
         site = StolenLoginBed(stack, tmp_path, name, "GenerateOnce", is_for_one_admin=True)
@@ -295,7 +275,7 @@ def test_documented_steps_end_stolen_login_again_after_restore_of_older_database
         assert_only_dana_gets_the_account_back(site, client, uuid, "admin")
 
 
-@pytest.mark.parametrize("name", on_sqlite(SERVERS))
+@pytest.mark.parametrize("name", VERSIONS)
 def test_sql_statements_and_new_jwt_secret_leave_no_gap_after_restore(name, tmp_path):
     with ExitStack() as stack:
         site = StolenLoginBed(stack, tmp_path, name, "GenerateOnce", is_for_one_admin=True)
