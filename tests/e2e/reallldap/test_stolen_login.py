@@ -179,7 +179,7 @@ class StolenLoginBed(RealLldapBed):
             backup.backup(database)
 
     def start_with_new_jwt_secret(self):
-        self.server.restart(JWT_SECRET="the secret after the restore")
+        self.server.restart(JWT_SECRET="a new secret")
         self.web_ui = LldapAdmin(self)
 
     def _open_database(self):
@@ -303,3 +303,23 @@ def test_sql_statements_and_new_jwt_secret_leave_no_gap_after_restore(name, tmp_
         site.run(20, step=5)
         site.follow(StolenLoginPage.disable_again)
         assert_only_dana_gets_the_account_back(site, client, uuid, "admin")
+
+
+@pytest.mark.skipif(
+    not CURRENT or "0.6.3" not in VERSIONS,
+    reason="needs lldap 0.6.3 and a later release (LLDAP_SERVERS)",
+)
+def test_token_that_0_6_4_has_ended_works_after_rollback_until_jwt_secret_changes(tmp_path):
+    with ExitStack() as stack:
+        site = StolenLoginBed(stack, tmp_path, CURRENT[-1], "GenerateOnce", is_for_one_admin=True)
+        client = SecondClient(site, site.server)
+        login = log_in(site.lldap, "dana", STOLEN)
+        site.follow(StolenLoginPage.disable)
+        assert login.rights() == "none"
+
+        site.server.version = "0.6.3"
+        site.server.restart()
+        assert login.rights() == "admin"
+        site.start_with_new_jwt_secret()
+        assert login.rights() == "none"
+        assert client.use_access() == set()
