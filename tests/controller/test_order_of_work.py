@@ -1,9 +1,12 @@
-"""Tests that a lock-out waits neither for other people's logins nor for their time-outs."""
+"""Tests that a lock-out waits neither for other people's logins nor for their time-outs.
+
+Only an lldap before 0.6.4 needs these logins. tests/controller/test_lldap_versions.py has the order
+on a later lldap.
+"""
 
 from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
 
-import orjson
 import pytest
 
 from controller.api.names import RECONCILE_AT_ANNOTATION, RESET_PASSWORD_ANNOTATION
@@ -11,47 +14,39 @@ from controller.watching.logouts import PATIENCE_SECONDS
 from lldap.classify import LOGIN
 from sandbox.lldap import faults
 from sandbox.lldap.exchange import Response
-from tests.support.accounts import account, calls_of, only, registrations, without_dates
+from tests.support.accounts import (
+    account,
+    calls_of,
+    imitate_0_6_2,
+    only,
+    registrations,
+)
 from tests.support.bed import Bed
 from tests.support.commandline import run_on
 from tests.support.directory import Directory
 from tests.support.envtest import wait_until
 from tests.support.kubebed import status_answer
-from tests.support.leavers import another_lock_out_running, deliver_events, disable, people
-from tests.support.lldap_session import log_in
+from tests.support.leavers import (
+    OWN,
+    another_lock_out_running,
+    deliver_events,
+    disable,
+    logged_in,
+    logins,
+    order,
+    people,
+    stop_before_logins,
+)
 
 USER = "LldapUser"
-OWN = "a password of their own"
 REMOVE = "removeUserFromGroup"
 SET_PASSWORD = "/auth/opaque/register/finish"
 DISABLED = ("True", "Disabled")
 WAITING = ("False", "Progressing")
 
 
-def logged_in(bed, names):
-    """Give each account the password OWN, and return a session for each."""
-    for name in names:
-        bed.lldap.set_password(name, OWN)
-    sessions = [log_in(bed.lldap, name, OWN) for name in names]
-    bed.run(20, step=10)
-    bed.clear_logs()
-    return sessions
-
-
-def logins(bed):
-    return [orjson.loads(call.data)["username"] for call in calls_of(bed, LOGIN)]
-
-
-def order(bed, *operations):
-    return [each for each in bed.operations() if each in operations]
-
-
-def stop_before_logins(bed, names):
-    """Disable the people, and reconcile each LldapUser once."""
-    disable(bed, names)
-    deliver_events(bed)
-    for _ in names:
-        assert bed.operator.pool.try_step()
+def older_bed(**options):
+    return Bed(is_before_0_6_4=True, **options)
 
 
 def expire(bed, names):
@@ -88,7 +83,7 @@ BIN = {"recycle_bin_seconds": 3600, "deletion_delay_seconds": 20}
 def test_all_leavers_lose_groups_and_passwords_before_the_first_login(
     leave, settings, whole_seconds
 ):
-    bed = Bed(whole_seconds=whole_seconds, **settings)
+    bed = older_bed(whole_seconds=whole_seconds, **settings)
     names = people(bed, 5)
     sessions = logged_in(bed, names)
     leave(bed, names)
@@ -99,7 +94,7 @@ def test_all_leavers_lose_groups_and_passwords_before_the_first_login(
 
 
 def test_single_leaver_is_locked_out_in_one_reconcile_beside_new_people():
-    bed = Bed()
+    bed = older_bed()
     names = people(bed, 1)
     for number in range(5):
         bed.user(f"new-{number}")
@@ -109,7 +104,7 @@ def test_single_leaver_is_locked_out_in_one_reconcile_beside_new_people():
 
 def test_workers_take_access_away_while_another_persons_login_waits_for_a_rate_limit():
     """Each of the two workers would wait for a login if the logouts had no line."""
-    bed = Bed()
+    bed = older_bed()
     bed.start(workers=2)
     *batch, leaver, mover = names = people(bed, 6)
     logged_in(bed, names)
@@ -134,17 +129,17 @@ def test_workers_take_access_away_while_another_persons_login_waits_for_a_rate_l
 
 
 def test_waiting_lldap_user_says_that_its_sessions_are_open_and_is_not_retried():
-    bed = Bed()
+    bed = older_bed()
     names = people(bed, 3)
     stop_before_logins(bed, names)
-    assert "complete when its sessions in lldap have ended" in bed.message(USER, names[0])
+    assert "its sessions in lldap have ended, waits for its turn" in bed.message(USER, names[0])
     assert "Not applied" not in bed.message(USER, names[0])
     assert bed.operator.queues[USER].next_due() is None
 
 
 @pytest.mark.parametrize("settings", [{}, BIN], ids=["disabled", "recycle bin"])
 def test_session_of_an_admin_ends_before_all_others(settings):
-    bed = Bed(**settings)
+    bed = older_bed(**settings)
     bed.home = "lldap-system"
     names = people(bed, 4)
     Directory(bed).add(names[2], "lldap_admin")
@@ -157,7 +152,7 @@ def test_session_of_an_admin_ends_before_all_others(settings):
 
 
 def test_new_operator_ends_the_sessions_that_were_waiting():
-    bed = Bed()
+    bed = older_bed()
     names = people(bed, 3)
     sessions = logged_in(bed, names)
     stop_before_logins(bed, names)
@@ -169,7 +164,7 @@ def test_new_operator_ends_the_sessions_that_were_waiting():
 
 
 def test_sessions_end_although_further_leavers_keep_arriving():
-    bed = Bed()
+    bed = older_bed()
     names = people(bed, 8)
     stop_before_logins(bed, names[:2])
     bed.clear_logs()
@@ -184,8 +179,9 @@ def test_sessions_end_although_further_leavers_keep_arriving():
 @pytest.mark.parametrize("lldap", ["SQLite", "MariaDB", "0.6.2"])
 @pytest.mark.parametrize("change", ["password", "address"])
 def test_leaver_gains_nothing_from_a_change_while_the_logout_waits(change, lldap):
-    bed = Bed(whole_seconds=lldap == "MariaDB")
-    bed.lldap.hooks += [without_dates] if lldap == "0.6.2" else []
+    bed = older_bed(whole_seconds=lldap == "MariaDB")
+    if lldap == "0.6.2":
+        imitate_0_6_2(bed.lldap)
     names = people(bed, 3)
     session = logged_in(bed, names)[1]
     stop_before_logins(bed, names)
@@ -202,7 +198,7 @@ def test_leaver_gains_nothing_from_a_change_while_the_logout_waits(change, lldap
     "settings", [{}, BIN | {"deletion_delay_seconds": 0}], ids=["enabled", "restored"]
 )
 def test_account_that_comes_back_while_its_logout_waits_is_logged_out_at_once(settings):
-    bed = Bed(**settings)
+    bed = older_bed(**settings)
     (name,) = names = people(bed, 1)
     (session,) = logged_in(bed, names)
     with another_lock_out_running(bed):
@@ -215,8 +211,8 @@ def test_account_that_comes_back_while_its_logout_waits_is_logged_out_at_once(se
 
 
 def test_reconcile_at_ends_a_new_session_after_a_wait_although_lldap_has_no_password_dates():
-    bed = Bed()
-    bed.lldap.hooks.append(without_dates)
+    bed = older_bed()
+    imitate_0_6_2(bed.lldap)
     names = people(bed, 1)
     disable(bed, names)
     bed.run(2)
@@ -231,7 +227,7 @@ def test_reconcile_at_ends_a_new_session_after_a_wait_although_lldap_has_no_pass
 @pytest.mark.parametrize("whole_seconds", [False, True], ids=["SQLite", "MariaDB"])
 @pytest.mark.parametrize("is_held", [False, True])
 def test_deleted_accounts_yield_to_a_disabled_person_but_not_to_a_removal(is_held, whole_seconds):
-    bed = Bed(**BIN, mass_deletion_threshold=2 * is_held, whole_seconds=whole_seconds)
+    bed = older_bed(**BIN, mass_deletion_threshold=2 * is_held, whole_seconds=whole_seconds)
     *batch, leaver, mover = names = people(bed, 7)
     sessions = logged_in(bed, names)
     delete(bed, batch)
@@ -254,7 +250,7 @@ def test_deleted_accounts_yield_to_a_disabled_person_but_not_to_a_removal(is_hel
 
 
 def test_deleted_admin_does_not_yield_to_later_leavers():
-    bed = Bed(**BIN)
+    bed = older_bed(**BIN)
     bed.home = "lldap-system"
     admin, *others = people(bed, 4)
     Directory(bed).add(admin, "lldap_admin")
@@ -268,7 +264,7 @@ def test_deleted_admin_does_not_yield_to_later_leavers():
 
 
 def test_deleted_accounts_still_yield_after_their_logins_have_failed():
-    bed = Bed(**BIN)
+    bed = older_bed(**BIN)
     *batch, leaver = names = people(bed, 5)
     logged_in(bed, names)
     delete(bed, batch)
@@ -287,8 +283,8 @@ def test_deleted_accounts_still_yield_after_their_logins_have_failed():
 
 
 def test_precautions_for_the_recycle_bin_yield_to_a_new_leaver():
-    bed = Bed(**BIN)
-    bed.lldap.hooks.append(without_dates)
+    bed = older_bed(**BIN)
+    imitate_0_6_2(bed.lldap)
     *earlier, leaver = people(bed, 4)
     delete(bed, earlier)
     bed.run(60)
@@ -302,7 +298,7 @@ def test_precautions_for_the_recycle_bin_yield_to_a_new_leaver():
 
 
 def test_reset_that_comes_with_a_new_group_does_not_wait():
-    bed = Bed()
+    bed = older_bed()
     bed.group("vpn")
     bed.user("ann", passwordPolicy="GenerateOnce")
     bed.run(2)
@@ -316,7 +312,7 @@ def test_reset_that_comes_with_a_new_group_does_not_wait():
 
 @pytest.mark.parametrize("response", [Response(504), Response(429, [("retry-after", "900")])])
 def test_new_leaver_waits_for_one_pause_although_each_login_begins_another(response):
-    bed = Bed()
+    bed = older_bed()
     *batch, leaver = people(bed, 6)
     bed.run(10)
     bed.lldap.hooks.append(only(LOGIN, faults.answer(response)))
@@ -327,7 +323,7 @@ def test_new_leaver_waits_for_one_pause_although_each_login_begins_another(respo
 
 
 def test_person_who_is_disabled_during_the_objects_back_off_waits_only_for_the_pause():
-    bed = Bed()
+    bed = older_bed()
     bed.user("ann")
     bed.run(2)
     logged_in(bed, ["ann"])
@@ -339,7 +335,7 @@ def test_person_who_is_disabled_during_the_objects_back_off_waits_only_for_the_p
 
 
 def test_logouts_keep_their_places_and_passwords_during_an_outage():
-    bed = Bed()
+    bed = older_bed()
     *batch, leaver = people(bed, 4)
     bed.run(6)
     stop_before_logins(bed, batch)
@@ -356,7 +352,7 @@ def test_logouts_keep_their_places_and_passwords_during_an_outage():
 
 
 def test_leavers_who_waited_for_the_end_of_an_outage_still_go_before_logins_and_new_people():
-    bed = Bed()
+    bed = older_bed()
     names = people(bed, 3)
     bed.lldap.hooks.append(faults.refuse)
     bed.user("new")
@@ -371,8 +367,8 @@ def test_leavers_who_waited_for_the_end_of_an_outage_still_go_before_logins_and_
 
 
 def test_precautions_of_a_resync_leave_the_status_alone_and_yield_to_a_leaver():
-    bed = Bed()
-    bed.lldap.hooks.append(without_dates)
+    bed = older_bed()
+    imitate_0_6_2(bed.lldap)
     *earlier, leaver = people(bed, 4)
     disable(bed, earlier)
     bed.run(20)
@@ -389,7 +385,7 @@ def test_precautions_of_a_resync_leave_the_status_alone_and_yield_to_a_leaver():
 
 
 def test_password_reset_does_not_wait_in_the_line_of_logouts():
-    bed = Bed()
+    bed = older_bed()
     names = people(bed, 2)
     bed.secret("pw", "the first password")
     bed.user("ann", passwordPolicy="InitialOnly", passwordSecretRef={"name": "pw"})
@@ -407,8 +403,9 @@ def test_password_reset_does_not_wait_in_the_line_of_logouts():
 @pytest.mark.parametrize("lldap", ["SQLite", "MariaDB", "0.6.2"])
 @pytest.mark.parametrize("settings", [{}, BIN], ids=["for good", "recycle bin"])
 def test_deletion_of_a_disabled_person_finishes_the_waiting_logout(settings, lldap):
-    bed = Bed(whole_seconds=lldap == "MariaDB", **{"recycle_bin_seconds": 0} | settings)
-    bed.lldap.hooks += [without_dates] if lldap == "0.6.2" else []
+    bed = older_bed(whole_seconds=lldap == "MariaDB", **{"recycle_bin_seconds": 0} | settings)
+    if lldap == "0.6.2":
+        imitate_0_6_2(bed.lldap)
     names = people(bed, 3)
     sessions = logged_in(bed, names)
     with another_lock_out_running(bed):
@@ -425,7 +422,7 @@ def test_deletion_of_a_disabled_person_finishes_the_waiting_logout(settings, lld
 
 
 def test_lock_out_is_not_lost_if_the_pause_ends_while_its_status_is_written():
-    bed = Bed()
+    bed = older_bed()
     bed.user("ann")
     bed.run(2)
     logged_in(bed, ["ann"])
@@ -451,7 +448,7 @@ def test_lock_out_is_not_lost_if_the_pause_ends_while_its_status_is_written():
 
 @pytest.mark.parametrize("restarts", [False, True])
 def test_deletion_of_an_lldap_user_goes_before_new_people_but_not_before_a_lock_out(restarts):
-    bed = Bed(recycle_bin_seconds=0)
+    bed = older_bed(recycle_bin_seconds=0)
     deleted, leaver = people(bed, 2)
     for number in range(3):
         bed.user(f"new-{number}")
@@ -469,7 +466,7 @@ def test_deletion_of_an_lldap_user_goes_before_new_people_but_not_before_a_lock_
 
 @pytest.mark.parametrize("status", [None, 504], ids=["time-out", "HTTP 504"])
 def test_object_whose_read_always_times_out_backs_off_and_delays_a_leaver_by_one_pause(status):
-    bed = Bed()
+    bed = older_bed()
     *leavers, slow, slower = people(bed, 8)
     with_photo = [slow, slower]
     attempts = []
@@ -499,7 +496,7 @@ def test_object_whose_read_always_times_out_backs_off_and_delays_a_leaver_by_one
 
 
 def test_lock_out_is_not_repeated_while_the_status_cannot_be_written():
-    bed = Bed()
+    bed = older_bed()
     names = people(bed, 1)
     expire(bed, names)
     bed.run(2)

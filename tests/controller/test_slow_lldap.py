@@ -11,10 +11,10 @@ from sandbox.lldap.exchange import Response
 from tests.support.accounts import (
     FIRST,
     can_log_in,
+    imitate_0_6_2,
     only,
     settled_user,
     with_password,
-    without_dates,
 )
 from tests.support.bed import CHECK, Bed
 from tests.support.commandline import run_on
@@ -99,7 +99,7 @@ def test_time_out_during_the_recovery_from_an_outage_does_not_hide_a_new_server_
 @pytest.mark.parametrize("step", ["start", "finish"])
 def test_first_password_is_set_after_a_time_out_although_lldap_has_no_password_dates(step):
     bed = Bed()
-    bed.lldap.hooks.append(without_dates)
+    imitate_0_6_2(bed.lldap)
     bed.lldap.hooks.append(faults.on(f"/auth/opaque/register/{step}", faults.delay(bed.clock, 9.0)))
     bed.secret("pw", FIRST)
     with_password(bed, policy="InitialOnly")
@@ -119,7 +119,8 @@ def test_password_chosen_during_the_pause_is_kept_if_the_first_one_may_have_been
             late.append(bed.clock.advance(9.0))
         return forward(call)
 
-    bed.lldap.hooks += [without_dates, delay_once]
+    imitate_0_6_2(bed.lldap)
+    bed.lldap.hooks.append(delay_once)
     bed.secret("pw", FIRST)
     with_password(bed, policy="InitialOnly")
     bed.settle()

@@ -270,6 +270,12 @@ def refused(operation, text):
     return only(operation, answer(Response.of_json(200, body)))
 
 
+def imitate_0_6_2(lldap):
+    """Make the sandbox's lldap hide its dates and leave sessions open, as lldap 0.6.2 does."""
+    lldap.is_before_0_6_4 = True
+    lldap.hooks.append(without_dates)
+
+
 def without_dates(call, forward):
     """Remove the modification dates from a response, to imitate lldap 0.6.2, which has none."""
     response = forward(call)

@@ -2,9 +2,14 @@
 
 from contextlib import contextmanager
 
+import orjson
+
 from controller.harness import DONE
 from controller.watching.queues import PRIORITY_DELETED
+from tests.support.accounts import LOGIN, calls_of
 from tests.support.lldap_session import log_in
+
+OWN = "a password of their own"
 
 
 def people(bed, count):
@@ -46,3 +51,29 @@ def deliver_events(bed):
         for registration in informer.registrations:
             while registration.pending:
                 registration.step()
+
+
+def logged_in(bed, names):
+    """Give each account the password OWN, and return a session for each."""
+    for name in names:
+        bed.lldap.set_password(name, OWN)
+    sessions = [log_in(bed.lldap, name, OWN) for name in names]
+    bed.run(20, step=10)
+    bed.clear_logs()
+    return sessions
+
+
+def logins(bed):
+    return [orjson.loads(call.data)["username"] for call in calls_of(bed, LOGIN)]
+
+
+def order(bed, *operations):
+    return [each for each in bed.operations() if each in operations]
+
+
+def stop_before_logins(bed, names):
+    """Disable the people, and reconcile each LldapUser once."""
+    disable(bed, names)
+    deliver_events(bed)
+    for _ in names:
+        assert bed.operator.pool.try_step()

@@ -14,7 +14,7 @@ from controller.configuration.values import Adoption
 from sandbox.lldap.faults import refuse
 from tests.support import backups, beds
 from tests.support.access import groups_of
-from tests.support.accounts import without_dates
+from tests.support.accounts import imitate_0_6_2
 from tests.support.bed import Bed
 from tests.support.directory import Directory
 from tests.support.twooperators import POLL, OtherInstance, overtaken, wait
@@ -182,7 +182,7 @@ def test_grant_is_not_put_back_after_restore(case):
     """The backup has pia in `wiki` without a grant, and has other grants of the first operator."""
     one = Bed()
     if case == "lldap 0.6.2":
-        one.lldap.hooks.append(without_dates)
+        imitate_0_6_2(one.lldap)
     one, two = start(one=one)
     Directory(one).add("pia", "wiki")
     backup = one.lldap.snapshot()

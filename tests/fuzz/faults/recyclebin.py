@@ -31,7 +31,7 @@ def against_sweeping(bed, kind, row, operation):
         yield "the lock-out comes late, although no fault has delayed it"
     if operation == "addUserToGroup":
         yield "the recycle bin gives no access"
-    if operation == "deleteUser" and stores.token_rights(words["name"]) == "admin":
+    if operation == "deleteUser" and stores.token_outlasts_deletion(words["name"]):
         yield "a session with rights is still open"
     if stores.uninstalling(kind):
         yield "this is an uninstall"

@@ -177,7 +177,7 @@ class Rights:
         if row is not None:
             yield from self._deletion(obj, row)
             yield from self._privilege(obj, row)
-            if self._stores.token_rights(variables["userId"]) == "admin":
+            if self._stores.token_outlasts_deletion(variables["userId"]):
                 yield "a session with rights is still open"
 
     def _createGroupWithDetails(self, variables, obj):

@@ -151,6 +151,10 @@ class Stores:
         """Return whether the user can log in with `password`."""
         return self.password_of(user_id) == password.decode(errors="replace")
 
+    def token_outlasts_deletion(self, user_id):
+        """Return whether the user has an admin's session that would outlast the account."""
+        return self._bed.lldap.is_before_0_6_4 and self.token_rights(user_id) == "admin"
+
     def token_rights(self, user_id):
         """Return the privileges of the user's session, or None if the workload opened none."""
         session = self._bed.sessions.get(user_id)

@@ -77,7 +77,11 @@ def test_plan_fails_when_its_fault_is_never_injected():
             "user-restored-after-the-lock-out",
             "alice: groups",
         ),
-        ("login.sessions.Sessions.end_before_deletion", "admin-deleted", "rights is still open"),
+        (
+            "login.sessions.Sessions.end_before_deletion",
+            "admin-deleted-on-older-lldap",
+            "rights is still open",
+        ),
         (
             "entry.deletion.EntryDeletion.wait_for_turn",
             "user-deleted-after-the-delay",

@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
+from itertools import product
 from typing import Any
 
 from controller.configuration.values import Adoption
@@ -30,6 +31,7 @@ class Workload:
 
 REGISTRY = {}
 UNGUARDED_SUFFIX = "-unguarded"
+OLDER_SUFFIX = "-on-older-lldap"
 # With these settings, an object adopts without an invitation, creates a deleted account again, and
 # deletes without a wait.
 _UNGUARDED = {
@@ -39,7 +41,7 @@ _UNGUARDED = {
 }
 
 
-def workload(*, each=(), rests=True, defaults_only=False, **options):
+def workload(*, each=(), rests=True, defaults_only=False, older_too=False, **options):
     """Return a decorator that registers a generator function as a workload.
 
     The workload is named after the function, with hyphens for underscores. With `each`, one
@@ -47,18 +49,20 @@ def workload(*, each=(), rests=True, defaults_only=False, **options):
     the name. `options` are passed to FaultBed.
 
     Unless `defaults_only` is set, each workload is registered a second time, with UNGUARDED_SUFFIX.
-    That copy has the settings in `_UNGUARDED`, except where `options` name a value.
+    That copy has the settings in `_UNGUARDED`, except where `options` name a value. With
+    `older_too`, these workloads also run on an lldap before 0.6.4, with OLDER_SUFFIX in the name.
     """
 
     def register(play):
         stem = play.__name__.replace("_", "-")
         plays = {f"{stem}-{value.lower()}": _with_argument(play, value) for value in each}
-        for name, one in (plays or {stem: play}).items():
+        servers = {"": {}} | ({OLDER_SUFFIX: {"is_before_0_6_4": True}} if older_too else {})
+        settings = {"": {}} | ({} if defaults_only else {UNGUARDED_SUFFIX: _UNGUARDED})
+        for start, server, setting in product(plays or {stem: play}, servers, settings):
+            name = start + server + setting
             assert name not in REGISTRY, name
-            REGISTRY[name] = Workload(name, one, options, rests)
-            if not defaults_only:
-                copy = name + UNGUARDED_SUFFIX
-                REGISTRY[copy] = Workload(copy, one, _UNGUARDED | options, rests)
+            chosen = servers[server] | settings[setting] | options
+            REGISTRY[name] = Workload(name, plays.get(start, play), chosen, rests)
         return play
 
     return register

@@ -3,6 +3,7 @@
 import socketserver
 import ssl
 import threading
+from dataclasses import replace
 
 import pytest
 
@@ -55,6 +56,27 @@ def test_doctor_exits_0_and_changes_nothing_on_healthy_setup(doctor_bed):
         assert expected in said
     assert doctor_bed.lldap.directory() == before
     assert doctor_bed.admin.get("/api/v1/namespaces")["metadata"]["resourceVersion"] == version
+
+
+def test_doctor_advises_upgrade_only_of_an_lldap_before_0_6_4(doctor_bed):
+    code, said = doctor_bed.doctor(("--strict", "--verbose"))
+    assert (code, "ok      lldap's version: this lldap is 0.6.4 or later" in said) == (0, True)
+    doctor_bed.lldap.lldap.is_before_0_6_4 = True
+    code, said = doctor_bed.doctor(("--strict",))
+    assert code == 1
+    assert "ACTION  lldap's version: this lldap is older than the security release 0.6.4" in said
+    assert doctor_bed.doctor()[0] == 0
+
+
+def test_doctor_names_no_version_if_it_does_not_understand_the_token(doctor_bed):
+    def with_wrapped_tokens(call, forward):
+        headers = {name: value.replace("a.b.", "") for name, value in call.headers.items()}
+        response = forward(replace(call, headers=headers))
+        return response._replace(body=response.body.replace(b'"token":"', b'"token":"a.b.'))
+
+    doctor_bed.lldap.lldap.hooks.append(with_wrapped_tokens)
+    code, said = doctor_bed.doctor(("--strict", "--verbose"))
+    assert (code, "0.6.4" in said) == (0, False)
 
 
 def test_doctor_exits_1_for_action_finding_only_with_strict_flag(doctor_bed):

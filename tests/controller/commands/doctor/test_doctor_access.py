@@ -14,7 +14,7 @@ from sandbox.lldap.exchange import Response
 from sandbox.lldap.faults import answer
 from tests.controller.commands.staff import person, run_doctor, staffed_bed
 from tests.support import planning
-from tests.support.accounts import only, without_dates
+from tests.support.accounts import imitate_0_6_2, only, without_dates
 from tests.support.directory import Directory
 from tests.support.leavers import another_lock_out_running
 from tests.support.manifestfiles import group
@@ -74,7 +74,8 @@ def test_doctor_reports_locked_out_account_that_regained_group_or_password(bed, 
 @pytest.mark.parametrize("has_dates", [True, False], ids=["with dates", "0.6.2"])
 @pytest.mark.parametrize("why", ["disabled", "deleted", "disabled and deleted"])
 def test_doctor_advises_waiting_while_only_the_logout_is_missing(bed, why, has_dates):
-    bed.lldap.hooks += [] if has_dates else [without_dates]
+    if not has_dates:
+        imitate_0_6_2(bed.lldap)
     disabled = [person("ann", disabled=True)]
     if why == "disabled and deleted":
         planning.apply(bed, disabled)

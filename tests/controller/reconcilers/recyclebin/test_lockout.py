@@ -72,7 +72,8 @@ def test_locked_out_account_is_removed_from_groups_again_despite_paused_object(b
 @pytest.mark.parametrize("has_dates", [True, False])
 def test_password_set_on_account_in_recycle_bin_is_revoked(has_dates):
     bed = bed_with_bin()
-    bed.lldap.hooks += [] if has_dates else [accounts.without_dates]
+    if not has_dates:
+        accounts.imitate_0_6_2(bed.lldap)
     bed.user("dana")
     lock_out(bed, USER, "dana")
     bed.run(2)

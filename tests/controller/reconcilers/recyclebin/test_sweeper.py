@@ -96,7 +96,8 @@ def test_lock_out_emits_one_event_when_password_dates_are_coarse_or_missing(serv
     bed = Bed(
         deletion_delay_seconds=0, recycle_bin_seconds=2000, whole_seconds=server == "whole seconds"
     )
-    bed.lldap.hooks += [accounts.without_dates] * (server == "no dates")
+    if server == "no dates":
+        accounts.imitate_0_6_2(bed.lldap)
     bed.user("dana")
     bed.settle()
     bed.lldap.set_password("dana", OWN)

@@ -5,7 +5,7 @@ import pytest
 from controller.api.names import RESET_PASSWORD_ANNOTATION
 from controller.configuration.values import Adoption
 from tests.support.access import password_in
-from tests.support.accounts import with_password, without_dates
+from tests.support.accounts import imitate_0_6_2, with_password
 from tests.support.bed import Bed
 from tests.support.directory import Directory
 
@@ -40,7 +40,8 @@ def test_status_advice_to_use_generate_once_works_when_followed_minutes_later(
     policy, is_adopted, has_dates
 ):
     bed = Bed(adoption=Adoption.IF_UNPRIVILEGED)
-    bed.lldap.hooks += [] if has_dates else [without_dates]
+    if not has_dates:
+        imitate_0_6_2(bed.lldap)
     if is_adopted:
         Directory(bed).make_user("carol")
     with_password(bed, "carol", policy)

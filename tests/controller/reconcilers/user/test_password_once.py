@@ -18,6 +18,7 @@ from tests.support.accounts import (
     crash_and_restart,
     delete_secret,
     forget_the_past,
+    imitate_0_6_2,
     registrations,
     remove_record,
     restart_without_status,
@@ -25,7 +26,6 @@ from tests.support.accounts import (
     settled_user,
     status,
     with_password,
-    without_dates,
 )
 from tests.support.bed import Bed
 from tests.support.directory import Directory
@@ -38,7 +38,7 @@ DATES = ["fractions", "whole seconds", "no dates"]
 def bed_with(dates):
     bed = Bed(whole_seconds=dates == "whole seconds")
     if dates == "no dates":
-        bed.lldap.hooks.append(without_dates)
+        imitate_0_6_2(bed.lldap)
     return bed
 
 

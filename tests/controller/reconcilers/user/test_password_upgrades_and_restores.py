@@ -49,7 +49,7 @@ def warnings(bed):
 
 def without_dates():
     bed = Bed()
-    bed.lldap.hooks.append(accounts.without_dates)
+    accounts.imitate_0_6_2(bed.lldap)
     return bed
 
 

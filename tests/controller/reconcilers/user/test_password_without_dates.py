@@ -10,6 +10,7 @@ from tests.support.accounts import (
     SECOND,
     can_log_in,
     delete_secret,
+    imitate_0_6_2,
     password_date,
     proofs,
     registrations,
@@ -19,7 +20,6 @@ from tests.support.accounts import (
     settled_user,
     status,
     with_password,
-    without_dates,
     write_status,
 )
 from tests.support.bed import Bed
@@ -30,7 +30,7 @@ HERS = "a password of her own"
 @pytest.fixture
 def bed():
     bed = Bed()
-    bed.lldap.hooks.append(without_dates)
+    imitate_0_6_2(bed.lldap)
     bed.start()
     return bed
 

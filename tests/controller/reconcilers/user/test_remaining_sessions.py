@@ -24,7 +24,7 @@ def second_factor_of(user):
 
 
 def enrolled_admin(**options):
-    bed = Bed(**options)
+    bed = Bed(is_before_0_6_4=True, **options)
     bed.home = "lldap-system"
     bed.user("bob", groups=["lldap_admin"], passwordPolicy="GenerateOnce")
     bed.run(3)

@@ -20,11 +20,11 @@ from tests.support.accounts import (
     calls_of,
     can_log_in,
     crash_and_restart,
+    imitate_0_6_2,
     refused,
     settled_user,
     status,
     with_password,
-    without_dates,
     write_status,
 )
 from tests.support.bed import CALL_SECONDS, Bed
@@ -116,7 +116,7 @@ def test_values_missing_from_spec_are_kept_when_status_is_lost_and_account_was_e
 def test_no_field_is_cleared_after_status_loss_if_lldap_has_no_modification_dates(bed):
     settled_user(bed, policy="Ignore", displayName="Al")
     write_status(bed, {})
-    bed.lldap.hooks.append(without_dates)
+    imitate_0_6_2(bed.lldap)
     bed.start()
     bed.user("alice")
     bed.settle()

@@ -21,7 +21,7 @@ def _edit(bed, **spec):
     bed.merge(USER, "alice", {"spec": spec})
 
 
-@workload(each=ENABLED)
+@workload(each=ENABLED, older_too=True)
 def disabled_under(bed, policy):
     _at_work(bed, policy)
     bed.directory.add("alice", "board")
@@ -39,7 +39,7 @@ def enabled_under(bed, policy):
     bed.expect("alice", groups=["staff"], password=ENABLED[policy], token="none")
 
 
-@workload(whole_seconds=True)
+@workload(whole_seconds=True, older_too=True)
 def disabled_and_enabled_at_once(bed):
     """Enable a user again while the lock-out of the account may be only partly done."""
     foreign(bed)
@@ -70,7 +70,7 @@ def disabled_and_retained(bed):
     bed.expect("alice", **LOCKED_OUT, secrets=["team-a/pw"])
 
 
-@workload()
+@workload(older_too=True)
 def disabled_account_opened_again_in_lldap(bed):
     _at_work(bed, "Ignore")
     _edit(bed, disabled=True)

@@ -23,7 +23,7 @@ def password_managed(bed):
     _user(bed, "Manage")
 
 
-@workload(whole_seconds=True)
+@workload(whole_seconds=True, older_too=True)
 def password_managed_where_dates_are_whole_seconds(bed):
     foreign(bed)
     bed.secret("pw", b"first-password")
@@ -79,7 +79,7 @@ def initial_password(bed):
     _user(bed, "InitialOnly")
 
 
-@workload(whole_seconds=True)
+@workload(whole_seconds=True, older_too=True)
 def initial_password_where_dates_are_whole_seconds(bed):
     foreign(bed)
     bed.secret("pw", b"first-password")
@@ -162,7 +162,7 @@ def first_password_generated_and_changed(bed):
     bed.expect("alice", password="alice's own password", secrets=[])
 
 
-@workload(each=["InitialOnly", "GenerateOnce"])
+@workload(each=["InitialOnly", "GenerateOnce"], older_too=True)
 def password_reset(bed, policy):
     foreign(bed)
     if policy == "InitialOnly":

@@ -30,7 +30,7 @@ def user_reverted_during_the_delay(bed):
     bed.expect("alice", groups=["staff"], password=OLD, secrets=["team-a/pw"])
 
 
-@workload(deletion_delay_seconds=30.0, recycle_bin_seconds=90.0)
+@workload(deletion_delay_seconds=30.0, recycle_bin_seconds=90.0, older_too=True)
 def admin_locked_out_and_deleted_by_the_bin(bed):
     edit_admins(bed, allowedNamespaces=["team-a"])
     _member(bed, "Generate")

@@ -13,7 +13,11 @@ from tests.fuzz.faults.workloads.common import (
 )
 from tests.fuzz.faults.workloads.users import foreign
 
-DEMOTED = {"groups": [], "password": FIRST, "token": "none"}
+
+def _expect_demoted(bed):
+    """Expect that alice is logged out, or else that lldap has taken her session's privileges."""
+    token = "none" if bed.lldap.is_before_0_6_4 else "own"
+    bed.expect("alice", groups=[], password=FIRST, token=token)
 
 
 def _admin(bed, policy="Manage"):
@@ -23,7 +27,7 @@ def _admin(bed, policy="Manage"):
     log_in(bed, policy)
 
 
-@workload()
+@workload(older_too=True)
 def admin_deleted(bed):
     _admin(bed, "Ignore")
     yield
@@ -31,15 +35,15 @@ def admin_deleted(bed):
     bed.expect("alice", groups=None, token="none")
 
 
-@workload()
+@workload(older_too=True)
 def admin_demoted(bed):
     _admin(bed)
     yield
     alice(bed, "Manage")
-    bed.expect("alice", **DEMOTED)
+    _expect_demoted(bed)
 
 
-@workload()
+@workload(older_too=True)
 def admin_demoted_with_a_new_password(bed):
     _admin(bed)
     yield
@@ -48,7 +52,7 @@ def admin_demoted_with_a_new_password(bed):
     bed.expect("alice", groups=[], password="second-password", token="none")
 
 
-@workload()
+@workload(older_too=True)
 def admin_with_an_own_password_demoted_then_deleted(bed):
     _admin(bed, "Ignore")
     yield
@@ -58,7 +62,7 @@ def admin_with_an_own_password_demoted_then_deleted(bed):
     bed.expect("alice", groups=None, token="none")
 
 
-@workload()
+@workload(older_too=True)
 def admin_disabled(bed):
     _admin(bed, "Ignore")
     yield
@@ -66,25 +70,25 @@ def admin_disabled(bed):
     bed.expect("alice", groups=[], password=None, token="none")
 
 
-@workload()
+@workload(older_too=True)
 def admins_namespace_taken_off(bed):
     _admin(bed)
     yield
     edit_admins(bed, allowedNamespaces=None)
-    bed.expect("alice", **DEMOTED)
+    _expect_demoted(bed)
 
 
-@workload()
+@workload(older_too=True)
 def admin_for_an_afternoon(bed):
     foreign(bed)
     alice(bed, "Manage", SYSTEM)
     bed.membership("alice", ADMIN, SYSTEM, expiresAt=in_seconds(bed, 40))
     log_in(bed, "Manage")
     yield
-    bed.expect("alice", **DEMOTED)
+    _expect_demoted(bed)
 
 
-@workload()
+@workload(older_too=True)
 def admin_made_by_hand_taken_out(bed):
     """Use exactMembers to remove an admin who was added by hand and so has no recorded grant."""
     foreign(bed)
@@ -94,4 +98,4 @@ def admin_made_by_hand_taken_out(bed):
     log_in(bed, "Manage")
     yield
     edit_admins(bed, exactMembers=True)
-    bed.expect("alice", **DEMOTED)
+    _expect_demoted(bed)

@@ -24,6 +24,8 @@ DEFAULTS = {
     "deletion_delay": 0,
     "recycle_bin": False,
     "dates": "exact",
+    # An lldap without dates is older than 0.6.4 in any case.
+    "older_lldap": False,
     "mass_deletion_scope": None,
     # The shipped defaults replace "adoption", and exclude "recycle_bin" and "mass_deletion_scope".
     "shipped": True,
@@ -346,6 +348,7 @@ def random_history(seed, without=()):
         "deletion_delay": source.choice([0, 30]),
         "recycle_bin": source.choice([False, False, True]),
         "dates": source.choice(["exact", "exact", "seconds", "none"]),
+        "older_lldap": seed % 4 == 1,
         "mass_deletion_scope": source.choice([None, None, None, None, "Cluster", "Namespace"]),
     }
     if drawn["mass_deletion_scope"] and not {"mass_deletion_scope", *_GUARD_NEEDS} & set(without):

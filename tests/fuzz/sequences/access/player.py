@@ -85,6 +85,7 @@ class Player:
         self._delay = settings["deletion_delay"]
         rules = {"deletion_delay_seconds": self._delay} if self._delay else {}
         rules |= {"whole_seconds": settings["dates"] == "seconds"}
+        rules |= {"is_before_0_6_4": settings["older_lldap"] or settings["dates"] == "none"}
         if scope := settings["mass_deletion_scope"]:
             rules |= {"mass_deletion_threshold": THRESHOLD}
             rules |= {"mass_deletion_scope": MassDeletionScope(scope)}
