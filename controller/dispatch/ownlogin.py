@@ -122,7 +122,9 @@ class OwnLogin:
             )
         message = (
             f"{cause}. The operator goes on with its earlier login, which lasts for at most a day. "
-            "A restart of the operator ends that login, and so can a new password in lldap"
+            "It ends earlier if the operator restarts, another replica takes over, or a person "
+            "logs out of lldap's web UI with the operator's account. From lldap 0.6.4 on, a new "
+            "password in lldap ends it too"
         )
         if group := self._admin_group():
             self._events.warning(group, EventReason.LOGIN_REFUSED, message)

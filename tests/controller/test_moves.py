@@ -56,7 +56,7 @@ def split_staff(bed, names):
 
 
 def test_nobody_leaves_a_department_that_is_split_during_an_outage_and_a_lock_out_comes_first():
-    bed = Bed()
+    bed = Bed(is_before_0_6_4=True)
     *names, leaver = people(bed, 41)
     begin_outage(bed)
     counts = count_people_outside(bed, names, "staff")
@@ -144,7 +144,7 @@ def test_person_leaves_the_old_group_although_the_new_group_is_mistyped():
 
 
 def test_leaver_is_logged_out_before_other_people_have_moved():
-    bed = Bed()
+    bed = Bed(is_before_0_6_4=True)
     *names, leaver = people(bed, 6)
     bed.group("tenth")
     bed.settle()

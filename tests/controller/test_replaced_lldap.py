@@ -4,6 +4,7 @@ import pytest
 
 from tests.support.bed import Bed
 from tests.support.directory import Directory
+from tests.support.lldap_session import ADMIN_PASSWORD
 
 
 def fill(bed):
@@ -30,6 +31,7 @@ def test_accounts_and_groups_are_recreated_within_seconds_after_database_is_repl
         other.clock.advance(60)
         other.lldap.reinstall()
         bed.lldap.restore(other.lldap.snapshot())
+        bed.lldap.set_password("admin", ADMIN_PASSWORD)
     if worked:
         bed.user("alice", displayName="Alice")
     bed.run(15)

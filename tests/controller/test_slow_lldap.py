@@ -29,7 +29,7 @@ def add_groups(bed, count):
 
 def test_workers_that_lock_admins_out_send_nothing_while_lldap_hashes_a_password():
     """The logout of an admin does not wait in the line of logouts, so all workers log in."""
-    bed = Bed()
+    bed = Bed(is_before_0_6_4=True)
     bed.start(workers=8)
     bed.home = "lldap-system"
     names = people(bed, 8)
@@ -51,7 +51,7 @@ def test_workers_that_lock_admins_out_send_nothing_while_lldap_hashes_a_password
 
 
 def test_person_has_left_all_groups_when_the_login_of_the_lock_out_begins():
-    bed = Bed()
+    bed = Bed(is_before_0_6_4=True)
     names = people(bed, 1)
     seen = []
 
@@ -66,7 +66,7 @@ def test_person_has_left_all_groups_when_the_login_of_the_lock_out_begins():
 
 
 def test_time_out_is_reported_with_its_seconds_and_adds_no_login_or_read_of_all_accounts():
-    bed = Bed()
+    bed = Bed(is_before_0_6_4=True)
     names = people(bed, 2)
     bed.run(6)
     generation = bed.operator.mirror.generation
@@ -213,7 +213,7 @@ def test_doctor_names_the_database_if_the_check_of_passwords_times_out():
 
 @pytest.mark.parametrize("is_running", [False, True], ids=["at the start", "later"])
 def test_error_of_lldaps_database_points_to_its_log_and_not_to_the_url(is_running):
-    bed = Bed()
+    bed = Bed(is_before_0_6_4=True)
     names = people(bed, 1)
     text = b"Database error: `Execution Error: attempt to write a readonly database`"
     bed.lldap.hooks.append(only(LOGIN, faults.answer(Response(500, body=text))))

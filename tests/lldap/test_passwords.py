@@ -139,6 +139,7 @@ def test_set_password_sends_no_registration_when_opaque_version_is_unsupported()
 def with_refused_own_password(speaks):
     """Return a bed whose client has a token, but not the password that its account has now."""
     bed = PasswordBed(speaks)
+    bed.lldap.is_before_0_6_4 = True
     bed.session.login()
     bed.lldap.set_password("admin", "rotated password")
     return bed

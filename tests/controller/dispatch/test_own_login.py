@@ -21,9 +21,11 @@ OWN = "kubernetes"
 OLD = "kubernetes's own password"
 NEW = "the new password"
 TYPO = "the new passwrod"
+# Each mistake has the password in lldap, and the password in the Secret. Only an lldap before 0.6.4
+# keeps the operator's token valid when the password in lldap changes.
 MISTAKES = {
     "a typo in the Secret": (NEW, TYPO),
-    "an empty Secret": (NEW, ""),
+    "an empty Secret": (OLD, ""),
     "only the Secret changed": (OLD, NEW),
     "only lldap changed": (NEW, OLD),
 }
@@ -32,8 +34,9 @@ MISTAKES = {
 class Site:
     """A test bed whose operator reads its password from a file, and manages the user alice."""
 
-    def __init__(self, folder, setup=DEFAULTS):
-        self.bed = bed = bed_for(setup, own_user=OWN)
+    def __init__(self, folder, setup=DEFAULTS, *, is_older=False):
+        self.bed = bed = bed_for(setup, own_user=OWN, is_before_0_6_4=is_older)
+        self._in_lldap = OLD
         self.file = folder / "password"
         self.file.write_text(OLD)
         Directory(bed).make_user(OWN, "lldap_admin")
@@ -69,7 +72,9 @@ class Site:
         bed.start(session=session, passwords=Passwords(session, own, clients))
 
     def change(self, in_lldap, in_file):
-        self.bed.lldap.set_password(OWN, in_lldap)
+        if in_lldap != self._in_lldap:
+            self._in_lldap = in_lldap
+            self.bed.lldap.set_password(OWN, in_lldap)
         self.file.write_text(in_file)
 
     def restart_lldap(self):
@@ -96,7 +101,7 @@ def test_correct_new_password_is_tried_once_and_confirmed_with_an_event(tmp_path
 @with_both_setups
 def test_mistyped_password_is_reported_within_seconds_without_quoting_it(tmp_path, setup):
     site = Site(tmp_path, setup)
-    site.change(NEW, TYPO)
+    site.change(OLD, TYPO)
     site.bed.run(5)
     about, kind, reason, note = site.bed.events.seen[-1]
     assert (about, kind, reason) == ("LldapGroup default--lldap-admin", "Warning", "LoginRefused")
@@ -110,11 +115,11 @@ def test_gauge_is_1_only_while_operator_relies_on_its_earlier_login(tmp_path, in
     site = Site(tmp_path)
 
     def gauge_with(password):
-        site.change(NEW, password)
+        site.change(OLD, password)
         site.bed.run(10)
         return site.bed.metrics.registry.get_sample_value("lldap_operator_relies_on_earlier_login")
 
-    assert [gauge_with(each) for each in (NEW, in_file, NEW)] == [0, 1, 0]
+    assert [gauge_with(each) for each in (OLD, in_file, OLD)] == [0, 1, 0]
 
 
 @with_both_setups
@@ -124,7 +129,7 @@ def test_gauge_is_1_only_while_operator_relies_on_its_earlier_login(tmp_path, in
 def test_password_change_and_lock_out_work_while_own_password_is_wrong(
     tmp_path, setup, mistake, lldap_restarts
 ):
-    site = Site(tmp_path, setup)
+    site = Site(tmp_path, setup, is_older=MISTAKES[mistake][0] != OLD)
     bed = site.bed
     site.change(*MISTAKES[mistake])
     bed.run(5)
@@ -147,7 +152,7 @@ def test_refused_password_is_retried_with_back_off_often_enough_for_the_alert(tm
     """LldapOperatorLoginsFail needs more than three refused logins in ten minutes."""
     site = Site(tmp_path)
     bed = site.bed
-    site.change(NEW, TYPO)
+    site.change(OLD, TYPO)
     for number in range(10):
         with_password(bed, f"user{number}")
     bed.run(600, step=5)
@@ -197,6 +202,21 @@ def test_expired_token_and_wrong_password_give_forbidden_and_logins_back_off(tmp
     site.file.write_text(NEW)
     bed.run(6)
     assert bed.ready("LldapUser", "bob") == ("True", "Verified")
+
+
+def test_new_password_in_lldap_stops_work_until_it_is_in_the_secret_and_logins_back_off(tmp_path):
+    site = Site(tmp_path)
+    bed = site.bed
+    site.change(NEW, OLD)
+    bed.run(30)
+    site.own_logins = 0
+    with_password(bed, groups=["staff"], disabled=True)
+    bed.run(600, step=5)
+    assert (bed.ready("LldapUser", "alice"), site.own_logins < 15) == (("False", "Forbidden"), True)
+    assert site.login_events() == []
+    site.change(NEW, NEW)
+    bed.run(6)
+    assert bed.ready("LldapUser", "alice") == ("True", "Disabled")
 
 
 def test_token_from_before_the_account_became_an_admin_is_not_used(tmp_path):

@@ -52,14 +52,15 @@ def test_password_command_prints_no_table_if_no_account_has_generated_password(a
 
 
 @pytest.mark.parametrize("lines", [["reset-password bob -y"], ["disable bob -y", "enable bob"]])
-def test_reset_password_and_enable_warn_of_old_sessions_and_cite_existing_manual_section(
+def test_reset_password_and_enable_warn_of_sessions_on_older_lldap_and_cite_the_manual(
     admin, lines
 ):
+    admin.bed.lldap.is_before_0_6_4 = True
     *_, (code, _, err) = map(admin.run, lines)
     (warning,) = (line for line in err.splitlines() if "30 days can still get in" in line)
     section = warning.split('"')[1]
     assert code == 0
-    assert f"\n## {section}\n" in (DOCS / "guides/joining-and-leaving.md").read_text()
+    assert f"# {section}\n" in (DOCS / "run/older-lldap.md").read_text()
 
 
 def test_password_command_waits_for_new_password_when_replacement_is_pending(admin):

@@ -140,8 +140,9 @@ def test_disabling_manually_promoted_admin_removes_only_groups_granted_by_operat
 @pytest.mark.parametrize(
     ("policy", "event"), [("Manage", "SessionsEnded"), ("Ignore", "SessionsRemain")]
 )
-def test_leaving_lldap_admin_ends_sessions_or_warns_that_sessions_remain(policy, event):
+def test_leaving_admin_group_of_older_lldap_ends_sessions_or_warns_that_they_remain(policy, event):
     bed, _ = alice(policy, "lldap-system", groups=["lldap_admin"])
+    bed.lldap.is_before_0_6_4 = True
     edit(bed, "lldap-system", groups=[])
     assert len(notes(bed, event)) == 1
     assert bed.login("alice", FIRST) == 200

@@ -215,7 +215,7 @@ def test_password_date_in_whole_seconds_is_recorded_only_after_second_verificati
 
 @pytest.mark.parametrize("meanwhile", ["nothing", "an edit", "a restart"])
 def test_password_changed_in_same_second_as_registration_is_set_back(meanwhile):
-    bed = Bed(whole_seconds=True)
+    bed = Bed(whole_seconds=True, is_before_0_6_4=True)
     bed.secret("pw", FIRST)
     with_password(bed)
     bed.settle()

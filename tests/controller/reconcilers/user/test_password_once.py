@@ -32,11 +32,11 @@ from tests.support.directory import Directory
 
 HERS = b"a password of her own"
 VERIFIED = ("True", "Verified")
-DATES = ["fractions", "whole seconds", "no dates"]
+DATES = ["fractions", "whole seconds", "whole seconds before 0.6.4", "no dates"]
 
 
 def bed_with(dates):
-    bed = Bed(whole_seconds=dates == "whole seconds")
+    bed = Bed(whole_seconds="whole seconds" in dates, is_before_0_6_4="before 0.6.4" in dates)
     if dates == "no dates":
         imitate_0_6_2(bed.lldap)
     return bed
@@ -151,7 +151,8 @@ def test_each_new_reset_annotation_value_generates_a_password_and_ends_sessions(
     she_changes_it(bed)
     resync(bed)
     apply(bed, reset="2")
-    assert (can_log_in(bed, generated(bed)), state(bed), logouts(bed)) == (True, "Initial", 2)
+    assert (can_log_in(bed, generated(bed)), state(bed)) == (True, "Initial")
+    assert logouts(bed) == (2 if bed.lldap.is_before_0_6_4 else 0)
 
 
 def test_removing_or_reverting_reset_annotation_does_not_reset_the_password(bed):
@@ -169,7 +170,7 @@ def test_reset_with_initial_only_sets_password_from_secret_once(bed):
     settled_user(bed, policy="InitialOnly")
     she_changes_it(bed)
     apply(bed, policy="InitialOnly", reset="1")
-    assert (can_log_in(bed, FIRST), logouts(bed)) == (True, 1)
+    assert (can_log_in(bed, FIRST), logouts(bed)) == (True, int(bed.lldap.is_before_0_6_4))
     she_changes_it(bed)
     resync(bed)
     assert can_log_in(bed, HERS)

@@ -225,7 +225,7 @@ def test_reused_reset_annotation_value_is_ignored_with_a_warning():
     annotate(bed, "true")
     assert status(bed)["passwordResetAt"] == "true"
     (note,) = [note for _, _, reason, note in bed.events.seen if reason == "PasswordReset"]
-    assert "stays logged in" in note
+    assert "its sessions in lldap have ended" in note
     annotate(bed, None)
     she_changes_it(bed)
     annotate(bed, "true")
