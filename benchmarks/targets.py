@@ -232,7 +232,7 @@ _LATER = (leavers.BATCH, leavers.LATER_LEAVER)
 _BATCHES = (*leavers.BATCHES, leavers.FAILOVER)
 LEAVERS = (
     *(
-        _compared(each, leavers.ALL_DISABLED, release.V0_14, 1 / 3)
+        _compared(each, leavers.ALL_DISABLED, release.V0_14, 0.33)
         for each, (kind, _) in leavers.BATCHES.items()
         if kind == lockouts.DISABLED
     ),

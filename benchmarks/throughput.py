@@ -90,6 +90,7 @@ _ALL: dict[str, Start] = {
 }
 _FOR_PASSWORDS: dict[str, Start] = {
     "operator": contestants.operator,
+    release.NAME: contestants.released_operator,
     "argon2 alone": contestants.argon2,
     "argon2 with large pages": contestants.argon2_as_in_the_image,
 }
