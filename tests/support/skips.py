@@ -22,6 +22,8 @@ ALLOWED = {
     "needs real lldap servers (LLDAP_SERVERS)": "the project neither brings nor builds them",
     "needs a release of lldap with password dates (LLDAP_SERVERS)": "the folder may lack one",
     "needs the pinned lldap (LLDAP_SERVERS)": "the folder may have only other versions",
+    "needs lldap 0.6.4 or later (LLDAP_SERVERS)": "the folder may have only older versions",
+    "needs lldap 0.6.3 and a later release (LLDAP_SERVERS)": "the folder may have only one",
     "needs lldap 0.6.2 and a later release (LLDAP_SERVERS)": "CI would take too long",
     "needs lldap on PostgreSQL (LLDAP_SERVERS, LLDAP_DATABASES)": "CI uses only SQLite",
     "needs .git with the commits of the releases": "a shallow clone or an archive lacks it",
