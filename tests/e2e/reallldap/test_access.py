@@ -14,7 +14,7 @@ from controller.api import GROUP as API_GROUP
 from tests.e2e.reallldap.installation import Installation
 from tests.e2e.reallldap.ldap import Ldap
 from tests.e2e.reallldap.people import FIRST, GROUP, MEMBERSHIP, OWN, USER, login, person
-from tests.e2e.reallldap.servers import SERVERS, needs_servers
+from tests.e2e.reallldap.servers import SERVERS, is_before_0_6_4, needs_servers
 from tests.support.envtest import wait_until
 from tests.support.lldap_session import log_in
 from tests.support.permissions import OWN_NAMESPACE
@@ -42,6 +42,14 @@ def site(request, installed_plane, tmp_path_factory):
 def group(site, name, namespace="", **spec):
     site.group(name, namespace, **spec)
     site.wait(GROUP, name, namespace=namespace)
+
+
+def after_demotion(site):
+    """Return the rights of a token whose account has left a built-in group.
+
+    The operator logs the account out of an older lldap. A later lldap only takes the privileges.
+    """
+    return "none" if is_before_0_6_4(site.server.version) else "own"
 
 
 def expire(site, kind, name, moment):
@@ -87,7 +95,8 @@ def test_access_ends_within_five_seconds_after_expires_at(site, kind):
     expire(site, kind, name, moment := time.time() + 3)
     wait_until(lambda: name not in site.ldap.members("lldap_admin"), "the group is left")
     assert time.time() >= moment
-    wait_until(lambda: session.rights() == "none", "the session ends")
+    left = "none" if kind == USER else after_demotion(site)
+    wait_until(lambda: session.rights() == left, "the session loses its privileges")
     assert time.time() - moment <= PROMISED_SECONDS
     assert site.binds(name, FIRST) is (kind == MEMBERSHIP)
     site.wait(kind, name, "Expired")
@@ -157,31 +166,34 @@ def test_application_can_search_ldap_only_while_readonly_group_allows_its_namesp
     site.edit(GROUP, READERS, "BuiltIn", OWN_NAMESPACE, allowedNamespaces=["team-b"])
     wait_until(lambda: site.ldap.members("lldap_strict_readonly") == {"app"}, "it joins")
     session = log_in(site.lldap, "app", site.password_in("app", "team-b"))
-    assert "admin" in admins_found()
+    assert ("admin" in admins_found(), session.rights()) == (True, "admin")
 
     site.edit(GROUP, READERS, "BuiltIn", OWN_NAMESPACE, allowedNamespaces=None)
     assert admins_found() == set()
-    wait_until(lambda: session.rights() == "none", "the session ends")
+    wait_until(lambda: session.rights() == after_demotion(site), "the session loses its privileges")
 
 
 @pytest.mark.parametrize("password", [FIRST, "a second password"])
-def test_demoted_admin_is_logged_out_with_or_without_password_change(site, password):
+def test_demoted_admin_loses_privileges_with_or_without_password_change(site, password):
     name = password.split()[1]
     session = log_in(site.lldap, name, person(site, name, "lldap_admin"))
     assert session.rights() == "admin"
     site.secret(f"{name}-next", password)
     site.edit(USER, name, groups=[], passwordSecretRef={"name": f"{name}-next"})
-    assert (session.rights(), site.binds(name, password)) == ("none", True)
+    left = after_demotion(site) if password == FIRST else "none"
+    assert (session.rights(), site.binds(name, password)) == (left, True)
     assert name not in site.ldap.members("lldap_admin")
 
 
 @pytest.mark.parametrize("name", ["deleted", "demoted-first"])
 def test_deleted_admin_is_logged_out_even_if_operator_does_not_know_password(site, name):
     session = log_in(site.lldap, name, person(site, name, "lldap_admin", policy="Ignore"))
+    assert session.rights() == "admin"
     if name == "demoted-first":
         site.edit(USER, name, groups=[])
-        wait_until(lambda: site.notes(name, "SessionsRemain"), "the Warning")
-    assert session.rights() == "admin"
+        if is_older := is_before_0_6_4(site.server.version):
+            wait_until(lambda: site.notes(name, "SessionsRemain"), "the Warning")
+        assert session.rights() == ("admin" if is_older else "own")
     site.delete(USER, name, cascade="foreground")
     wait_until(lambda: not site.exists(USER, name), "the object goes")
     assert (session.rights(), site.binds(name, OWN)) == ("none", False)
@@ -220,8 +232,10 @@ def test_expired_user_is_reconciled_before_new_groups_after_restart_or_failover(
 
 
 def test_disabling_user_revokes_password_set_in_same_second_as_account_creation(site, monkeypatch):
-    """MariaDB stores dates in whole seconds, so this account seems never to have had a password."""
+    """MariaDB stores dates in whole seconds, so this account seems never to have had a password.
 
+    From 0.6.4 on, lldap gives each password a later date than the account had before.
+    """
     handle = site.lldap.handle
 
     def create_again(method, path, *rest):
@@ -231,16 +245,27 @@ def test_disabling_user_revokes_password_set_in_same_second_as_account_creation(
             site.by_hand.make_user("hasty")
         return handle(method, path, *rest)
 
+    def dates():
+        """Return when the account was created, and when its password was set."""
+        found = site.by_hand.ask('{user(userId: "hasty") {attributes {name value}}}')["user"]
+        values = {each["name"]: each["value"][0] for each in found["attributes"]}
+        names = ("creation_date", "password_modified_date")
+        return [values[name] for name in names if name in values]
+
     def is_made_in_one_second():
         site.by_hand.make_user("hasty")
         with monkeypatch.context() as patch:
             patch.setattr(site.lldap, "handle", create_again)
             site.set_password("hasty", OWN)
-        values = site.by_hand.ask('{user(userId: "hasty") {attributes {name value}}}')["user"]
-        dates = ("creation_date", "password_modified_date")
-        return len({a["value"][0][:19] for a in values["attributes"] if a["name"] in dates}) == 1
+        return len({each[:19] for each in dates()}) == 1
 
-    wait_until(is_made_in_one_second, "both dates are in one second", 120)
+    if is_before_0_6_4(site.server.version):
+        wait_until(is_made_in_one_second, "both dates are in one second", 120)
+    else:
+        site.by_hand.make_user("hasty")
+        site.set_password("hasty", OWN)
+        created, password_set = map(datetime.datetime.fromisoformat, dates())
+        assert created < password_set
     assert site.binds("hasty", OWN)
     site.user("hasty", disabled=True, **login("hasty", "InitialOnly"))
     site.wait(USER, "hasty", "Disabled")

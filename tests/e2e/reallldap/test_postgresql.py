@@ -9,7 +9,14 @@ import pytest
 
 from controller.api.names import RESET_PASSWORD_ANNOTATION
 from tests.e2e.reallldap.bed import RealLldap, RealLldapBed, hang_up
-from tests.e2e.reallldap.servers import NEWEST, SERVERS, LldapProcess
+from tests.e2e.reallldap.servers import (
+    NEWEST,
+    SERVERS,
+    VERSIONS,
+    LldapProcess,
+    is_before_0_6_4,
+    release_of,
+)
 from tests.support.access import password_in, warnings
 from tests.support.accounts import FIRST, forget_the_past, resync, status, with_password
 from tests.support.docpages import DOCS, blocks
@@ -115,11 +122,12 @@ def test_password_states_stay_unchanged_after_migration_from_sqlite_to_postgresq
     assert status(bed, "initial")["passwordState"] == "Changed"
 
 
-def test_lock_out_and_reset_warn_that_sessions_remain_when_lldap_has_two_replicas(
-    stack, monkeypatch
+@pytest.mark.parametrize("version", [each for each in VERSIONS if release_of(each) > (0, 6, 2)])
+def test_sessions_remain_on_second_replica_and_cause_warning_only_before_0_6_4(
+    version, stack, monkeypatch
 ):
-    first = LldapProcess(SERVER, stack)
-    second = LldapProcess(NEWEST, stack, DATABASE_URL=first.database_url)
+    first = LldapProcess(f"{version}+postgresql", stack)
+    second = LldapProcess(version, stack, DATABASE_URL=first.database_url)
     bed = bed_for(first, stack, monkeypatch)
     replicas = [stack.enter_context(closing(RealLldap(s.url, bed.clock))) for s in (first, second)]
     turns = cycle(replicas)
@@ -132,10 +140,12 @@ def test_lock_out_and_reset_warn_that_sessions_remain_when_lldap_has_two_replica
     bed.annotate("LldapUser", "carol", RESET_PASSWORD_ANNOTATION, "1")
     bed.run(30, step=5)
     assert bed.ready("LldapUser", "bob")[1] == "Disabled"
-    assert "restart all replicas" in bed.message("LldapUser", "bob")
+    is_older = is_before_0_6_4(version)
+    assert ("restart all replicas" in bed.message("LldapUser", "bob")) == is_older
     assert status(bed, "carol")["passwordResetAt"] == "1"
-    assert len(warnings(bed, "SessionsRemain")) == bed.operations().count("/auth/logout") == 2
-    assert sorted(each.rights() for each in browsers) == ["none", "own"]
+    logouts = bed.operations().count("/auth/logout")
+    assert len(warnings(bed, "SessionsRemain")) == logouts == (2 if is_older else 0)
+    assert sorted(each.rights() for each in browsers) == ["none", "own" if is_older else "none"]
 
     first.restart()
     second.restart()

@@ -13,12 +13,14 @@ from lldap.passwords import OwnCredentials, Passwords
 from sandbox.lldap.opaque import cheap_stretching
 from sandbox.lldap.transport import InProcessTransport
 from tests.e2e.reallldap.bed import RealLldap
-from tests.e2e.reallldap.servers import SERVERS, LldapProcess
+from tests.e2e.reallldap.servers import SERVERS, LldapProcess, is_before_0_6_4
 from tests.support import lldap_session
 from tests.support.lldap_session import ADMIN_PASSWORD, new_lldap, simple_login
 from tests.support.pictures import picture
 
 PASSWORD = "grüne Wiese 42"
+SANDBOXES = {"sandbox": False, "older-sandbox": True}
+"""Whether each simulated lldap behaves as a release before 0.6.4."""
 
 
 class Server:
@@ -26,8 +28,9 @@ class Server:
 
     def __init__(self, name, stack):
         self.version, _, self.database = name.partition("+")
-        if name == "sandbox":
-            self.lldap, self.stretch = new_lldap(), cheap_stretching
+        self.is_older = SANDBOXES.get(name, is_before_0_6_4(name))
+        if name in SANDBOXES:
+            self.lldap, self.stretch = new_lldap(is_before_0_6_4=self.is_older), cheap_stretching
             transport, self.restart = InProcessTransport(self.lldap), self.lldap.restart
             self.opaque_version = Version.V0_7
         else:
@@ -58,7 +61,7 @@ class Server:
         return lldap_session.Session(self.lldap, token).rights()
 
 
-@pytest.fixture(params=["sandbox", *(pytest.param(v, marks=pytest.mark.slow) for v in SERVERS)])
+@pytest.fixture(params=[*SANDBOXES, *(pytest.param(v, marks=pytest.mark.slow) for v in SERVERS)])
 def server(request):
     with ExitStack() as stack:
         yield Server(request.param, stack)
@@ -70,7 +73,7 @@ def test_logout_revokes_access_tokens_but_refresh_token_can_still_set_password(s
     server.client.remove_user_from_group("bob", 1)
     assert not server.passwords.end_sessions("bob", b"another password")
     assert not server.passwords.end_sessions("nobody", PASSWORD.encode())
-    assert [server.rights(each) for each in tokens] == ["admin", "admin"]
+    assert [server.rights(each) for each in tokens] == ["admin" if server.is_older else "own"] * 2
     assert server.passwords.end_sessions("Bob", PASSWORD.encode())
     assert [server.rights(each) for each in tokens] == ["none", "none"]
 
@@ -91,6 +94,14 @@ def test_logout_revokes_access_tokens_but_refresh_token_can_still_set_password(s
     assert (date == before["bob"].password_modified_date) == (server.version == "0.6.2")
 
 
+def test_new_password_ends_token_and_refresh_token_only_from_0_6_4_on(server):
+    token, refresh_token = server.new_admin("bob")
+    assert server.passwords.needs_logout() == server.is_older
+    server.passwords.set_password("bob", b"another password")
+    found = server.rights(token), server.refresh(refresh_token) is not None
+    assert found == (("admin", True) if server.is_older else ("none", False))
+
+
 def test_account_states_detects_new_password_without_reading_photo_except_on_postgresql(server):
     client = server.client
     client.create_user("bob", "bob@example.org")
@@ -105,14 +116,15 @@ def test_account_states_detects_new_password_without_reading_photo_except_on_pos
     assert client.needs_photo_for_state(now) == (server.database == "postgresql")
 
 
-def test_revoked_token_of_deleted_user_works_again_after_lldap_restart(server):
+def test_revoked_token_of_deleted_user_works_again_after_restart_only_before_0_6_4(server):
     kept = "jörg; 100%+ "
     logins = [server.new_admin(name) for name in (kept, "logged-out", "only-deleted")]
     for name in (kept, "logged-out"):
         assert server.passwords.end_sessions(name, PASSWORD.encode())
     for name in ("logged-out", "only-deleted"):
         server.client.delete_user(name)
-    assert [server.rights(token) for token, _ in logins] == ["none", "none", "admin"]
+    left = "admin" if server.is_older else "none"
+    assert [server.rights(token) for token, _ in logins] == ["none", "none", left]
     assert server.refresh(logins[2][1]) is None
     server.restart()
-    assert [server.rights(token) for token, _ in logins] == ["none", "admin", "admin"]
+    assert [server.rights(token) for token, _ in logins] == ["none", left, left]
