@@ -189,7 +189,7 @@ def test_user_that_expires_while_lldap_is_down_is_not_ready(restart):
 
 
 def test_lock_out_revokes_password_set_in_same_second_as_account_creation():
-    bed = Bed(whole_seconds=True, adoption=Adoption.IF_UNPRIVILEGED)
+    bed = Bed(whole_seconds=True, is_before_0_6_4=True, adoption=Adoption.IF_UNPRIVILEGED)
     Directory(bed).make_user("alice")
     bed.secret("login", FIRST)
     spec = {"passwordPolicy": "InitialOnly", "passwordSecretRef": {"name": "login"}}
@@ -200,7 +200,7 @@ def test_lock_out_revokes_password_set_in_same_second_as_account_creation():
 
 
 def test_password_set_in_same_second_as_lock_out_is_revoked():
-    bed = Bed(whole_seconds=True)
+    bed = Bed(whole_seconds=True, is_before_0_6_4=True)
     bed.user("alice", disabled=True)
     bed.settle()
     assert bed.ready("LldapUser", "alice") == ("False", "Progressing")
@@ -296,7 +296,9 @@ def test_status_lists_lost_groups_until_account_rejoins_or_reconcile_at_is_set()
 
 
 def test_account_restored_before_its_lock_out_is_confirmed_gets_a_new_password():
-    bed = Bed(whole_seconds=True, deletion_delay_seconds=0, recycle_bin_seconds=3600)
+    bed = Bed(
+        whole_seconds=True, is_before_0_6_4=True, deletion_delay_seconds=0, recycle_bin_seconds=3600
+    )
     bed.user("wiki", **generate("wiki"))
     bed.run(3)
     old = password_in(bed, "wiki")

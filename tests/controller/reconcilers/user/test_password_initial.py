@@ -35,7 +35,7 @@ def initial(bed, **spec):
 
 @DATES
 def test_initial_only_sets_password_of_new_account_once(whole_seconds):
-    bed = Bed(whole_seconds=whole_seconds)
+    bed = Bed(whole_seconds=whole_seconds, is_before_0_6_4=whole_seconds)
     bed.secret("pw", FIRST)
     with_password(bed, policy="InitialOnly")
     bed.run(3)
@@ -78,7 +78,7 @@ def test_initial_only_keeps_password_of_adopted_account(bed):
 
 @DATES
 def test_initial_only_does_not_set_password_again_after_status_is_lost(whole_seconds):
-    bed = Bed(whole_seconds=whole_seconds)
+    bed = Bed(whole_seconds=whole_seconds, is_before_0_6_4=whole_seconds)
     initial(bed)
     bed.secret("pw", SECOND)
     restart_without_status(bed)
@@ -91,7 +91,7 @@ def test_initial_only_does_not_set_password_again_after_status_is_lost(whole_sec
 @DATES
 def test_initial_only_keeps_password_set_in_lldap_before_the_secret_existed(whole_seconds):
     """An administrator sets a password in lldap while the LldapUser waits for its Secret."""
-    bed = Bed(whole_seconds=whole_seconds)
+    bed = Bed(whole_seconds=whole_seconds, is_before_0_6_4=whole_seconds)
     with_password(bed, policy="InitialOnly")
     bed.run(3)
     assert bed.ready("LldapUser", "alice") == ("False", "SecretNotFound")

@@ -140,7 +140,7 @@ def test_account_is_recreated_with_its_password_after_lldap_is_reinstalled(bed):
 
 @pytest.mark.parametrize("whole_seconds", [False, True])
 def test_lost_status_is_rebuilt_without_registering_the_password_again(whole_seconds):
-    bed = Bed(whole_seconds=whole_seconds)
+    bed = Bed(whole_seconds=whole_seconds, is_before_0_6_4=whole_seconds)
     settled_user(bed)
     before = status(bed)
     restart_without_status(bed)
@@ -200,7 +200,7 @@ def annotate(bed, value):
 
 
 def test_password_date_in_whole_seconds_is_recorded_only_after_second_verification():
-    bed = Bed(whole_seconds=True)
+    bed = Bed(whole_seconds=True, is_before_0_6_4=True)
     bed.secret("pw", FIRST)
     with_password(bed)
     bed.settle()
@@ -233,7 +233,7 @@ def test_password_changed_in_same_second_as_registration_is_set_back(meanwhile):
 
 
 def test_password_is_set_again_if_older_database_is_restored_right_after_rotation():
-    bed = Bed(whole_seconds=True)
+    bed = Bed(whole_seconds=True, is_before_0_6_4=True)
     settled_user(bed)
     backup = bed.lldap.snapshot()
     bed.secret("pw", SECOND)
