@@ -30,6 +30,10 @@ class Ldap:
         """Return the usernames that a `memberOf` search for the group finds."""
         return self._values(f"(memberOf=cn={group},ou=groups,{BASE})", "uid")
 
+    def users(self, query):
+        """Return the usernames of the accounts that match the filter `query`."""
+        return self._values(query, "uid")
+
     def attribute(self, user, name):
         return self._values(f"(uid={user})", name)
 
