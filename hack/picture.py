@@ -12,8 +12,8 @@ from pathlib import Path
 from rich.console import Console
 from rich.text import Text
 
-from tests.docs.sections import OPTIONS
-from tests.support.docpages import DOCS, blocks
+from tests.docs.sections import TRY_THE_PLUGIN
+from tests.support.docpages import DOCS
 from tests.support.docwalk import walk
 
 PICTURE = DOCS / "terminal.svg"
@@ -21,8 +21,7 @@ PICTURE = DOCS / "terminal.svg"
 # desktop browser from enlarging the picture further.
 COLUMNS = 50
 WIDTH = 460
-(_EXAMPLE,) = (each.text for each in blocks(OPTIONS) if "lldap adopt" in each.text)
-ADOPT, *SHOWN, _ENABLE = _EXAMPLE.splitlines()
+ADOPT, *SHOWN, _ENABLE = TRY_THE_PLUGIN.splitlines()
 
 
 def main():

@@ -29,7 +29,7 @@ kubectl lldap access --user erik
 kubectl lldap disable erik --output accounts
 kubectl lldap enable erik --output accounts
 """
-"""Commands that check an installation of the setup for one admin, by giving erik an account."""
+"""The commands of the README's picture, with which tests also check the setup for one admin."""
 _PATCH = re.compile(r"^kubectl -n people patch (?:.*\\\n)?.*", re.MULTILINE)
 LOCK_OUT, END_LOCK_OUT = _PATCH.findall((DOCS / "guides/users.md").read_text())
 """The two commands that disable and enable carol without her file."""
