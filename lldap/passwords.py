@@ -429,9 +429,9 @@ class Passwords:
         return not (isinstance(self._session, Session) and self._session.ends_sessions_itself())
 
     @property
-    def needed_logout(self) -> bool:
+    def last_known_to_need_logout(self) -> bool:
         """The result of `needs_logout` when lldap last issued a token. No request is sent."""
-        return not (isinstance(self._session, Session) and self._session.ended_sessions_itself)
+        return not (isinstance(self._session, Session) and self._session.last_known_to_end_sessions)
 
     def end_sessions(self, user_id: str, password: bytes) -> bool:
         """Invalidate the user's access tokens by logging in as the user and logging out.

@@ -170,7 +170,7 @@ class Session:
         # The number of the last login whose refresh token lldap has refused. An older lldap does
         # that after a restore of its database, although it still accepts the login's token.
         self._unrefreshable_generation = 0
-        self.ended_sessions_itself: bool | None = None
+        self.last_known_to_end_sessions: bool | None = None
         """What the newest token says about `ends_sessions_itself`, or None if that is unknown.
 
         lldap may have been replaced since, so never leave out a logout because of this value.
@@ -308,7 +308,7 @@ class Session:
             if error.is_overload:
                 raise
             return False
-        self.ended_sessions_itself = found
+        self.last_known_to_end_sessions = found
         return bool(found)
 
     def log_out_user(self, user: Credentials) -> bool:
@@ -440,7 +440,7 @@ class Session:
                     self._note_refusal(credentials, error)
                 raise
             login = Login.of(self.generation + 1, credentials.username, tokens)
-            self.ended_sessions_itself = _is_from_0_6_4_on(tokens["token"])
+            self.last_known_to_end_sessions = _is_from_0_6_4_on(tokens["token"])
             self._verdict = _Verdict(credentials, is_accepted=True)
             return login
 

@@ -105,10 +105,15 @@ def editing_command(command: str, user: Resource) -> str:
     return account_command(command, name, options=options, instance=instance_of(user.raw))
 
 
+def describe_state(resource: Resource) -> str:
+    """Return a sentence with the reason and the message of the object's Ready condition."""
+    ready = ready_of(resource.recorded)
+    return f"{resource.kind} {resource.key} says {ready.get('reason')}: {ready.get('message')}"
+
+
 def describe_waiting_deletion(resource: Resource) -> str:
     """Say what a Terminating object waits for, and how to lock its account out meanwhile."""
-    ready = ready_of(resource.recorded)
-    state = f"{resource.kind} {resource.key} says {ready.get('reason')}: {ready.get('message')}"
+    state = describe_state(resource)
     if resource.kind != LLDAP_USER.kind or resource.spec.get("disabled"):
         return state
     return (

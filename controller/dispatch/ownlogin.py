@@ -72,7 +72,7 @@ class OwnLogin:
         self._next_login_at = now + min(now - self._refused_since, LONGEST_LOGIN_PAUSE)
         self._session.renew()
         self._refused_since = None
-        if self._session.ended_sessions_itself is False and not self._has_named_older_lldap:
+        if self._session.last_known_to_end_sessions is False and not self._has_named_older_lldap:
             self._has_named_older_lldap = True
             _LOG.warning("%s: %s", OLDER_LLDAP, UPGRADE_LLDAP)
 

@@ -54,7 +54,7 @@ def logins_as(bed, user):
 
 
 def lock_out(bed):
-    bed.user("bob", groups=["lldap_admin"], passwordPolicy="GenerateOnce", disabled=True)
+    bed.merge(USER, "bob", {"spec": {"disabled": True}})
 
 
 def reset(bed):
@@ -129,6 +129,34 @@ def test_leavers_who_wait_in_line_during_an_upgrade_get_another_password():
     bed.run(3)
     assert ({each.rights() for each in sessions}, logins(bed)) == ({"none"}, [])
     assert {bed.ready(USER, name) for name in names} == {DISABLED}
+
+
+@pytest.mark.parametrize("leave", [lock_out, reset])
+@pytest.mark.parametrize("has_outage", [False, True])
+def test_session_ends_if_lldap_is_upgraded_right_after_the_new_password(leave, has_outage):
+    def upgrade(call, forward):
+        bed.lldap.is_before_0_6_4 = False
+        return faults.answer(Response(504))(call, forward) if has_outage else forward(call)
+
+    bed = Bed(is_before_0_6_4=True)
+    bed.user("bob", passwordPolicy="GenerateOnce")
+    bed.run(3)
+    (session,) = logged_in(bed, ["bob"])
+    bed.lldap.hooks.append(faults.on(REFRESH, upgrade))
+    leave(bed)
+    bed.run(30)
+    assert (session.rights(), logins_as(bed, "bob")) == ("none", 0)
+    assert bed.ready(USER, "bob")[0] == "True"
+
+
+@both_versions
+@pytest.mark.parametrize("leave", [lock_out, reset, delete])
+def test_admin_loses_the_password_although_the_question_always_times_out(leave, is_older):
+    bed, _ = admin_bob(is_before_0_6_4=is_older)
+    bed.lldap.hooks.append(only(REFRESH, faults.answer(Response(504))))
+    leave(bed)
+    bed.run(3)
+    assert bed.login("bob", OWN) == 401
 
 
 @pytest.mark.parametrize("whole_seconds", [False, True], ids=["SQLite", "MariaDB"])

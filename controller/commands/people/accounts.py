@@ -104,7 +104,7 @@ class Accounts:
         lldap's login page uses a browser's refresh token without asking for the password. Before
         0.6.4, neither a new password nor a lock-out revokes that token.
         """
-        if self.serves(user) and self._servers.session.ended_sessions_itself:
+        if self.serves(user) and self._servers.session.last_known_to_end_sessions:
             return []
         warning = (
             f"Before lldap 0.6.4, a browser that logged in as {lldap_name_of(user)} during the "

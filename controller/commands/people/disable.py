@@ -28,7 +28,6 @@ from controller.commands.people.users import (
     NoObjectError,
     Users,
     confirm,
-    describe_state,
     has_account,
     reason_of,
     require_account,
@@ -37,6 +36,7 @@ from controller.commands.people.users import (
 from controller.commands.refusals import (
     Batch,
     RefusedError,
+    describe_state,
     describe_waiting_deletion,
     editing_command,
     reporting,
@@ -61,7 +61,8 @@ _LAST_ADMIN: Final = (
 )
 _STILL_VALID: Final = """\
 Still valid: sessions and tokens of applications, and passkeys and SSH keys where the application's
-  filter finds disabled people. See "What stays valid" in the manual."""
+  filter finds disabled people. Before lldap 0.6.4, open LDAP connections stay valid too.
+  See "What stays valid" in the manual."""
 
 
 @reporting

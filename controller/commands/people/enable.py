@@ -19,7 +19,6 @@ from controller.commands.people.generatedpassword import (
 from controller.commands.people.users import (
     Users,
     ask_to_recreate,
-    describe_state,
     is_passing,
     reason_of,
     require_account,
@@ -28,6 +27,7 @@ from controller.commands.refusals import (
     Batch,
     RefusedError,
     command_for,
+    describe_state,
     editing_command,
     reporting,
 )

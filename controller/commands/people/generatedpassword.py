@@ -10,7 +10,6 @@ from controller.api.passwordsecret import DEFAULT_KEY, password_secret_ref
 from controller.api.reasons import Reason
 from controller.commands.people.users import (
     Users,
-    describe_state,
     is_passing,
     reason_of,
     require_active,
@@ -18,6 +17,7 @@ from controller.commands.people.users import (
 from controller.commands.refusals import (
     RefusedError,
     command_for,
+    describe_state,
     editing_command,
 )
 from controller.commands.servers import Servers

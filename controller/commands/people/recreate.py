@@ -7,12 +7,11 @@ from controller.commands.advice import with_context
 from controller.commands.people.users import (
     Users,
     ask_to_recreate,
-    describe_state,
     is_passing,
     reason_of,
     require_active,
 )
-from controller.commands.refusals import FAILED, RefusedError, reporting
+from controller.commands.refusals import FAILED, RefusedError, describe_state, reporting
 from controller.commands.servers import Servers
 from controller.commands.terminal.output import complain, say
 from controller.commands.terminal.text import printable

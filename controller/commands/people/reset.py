@@ -22,12 +22,11 @@ from controller.commands.people.users import (
     WORKING,
     Users,
     confirm,
-    describe_state,
     is_passing,
     reason_of,
     require_active,
 )
-from controller.commands.refusals import RefusedError, command_for, reporting
+from controller.commands.refusals import RefusedError, command_for, describe_state, reporting
 from controller.commands.servers import Servers
 from controller.commands.terminal.output import complain, say
 from controller.commands.terminal.text import printable

@@ -26,6 +26,7 @@ from controller.commands.people.accounts import Accounts
 from controller.commands.reading.findings import MAX_SUGGESTIONS, nearest
 from controller.commands.refusals import (
     RefusedError,
+    describe_state,
 )
 from controller.commands.servers import Servers
 from controller.commands.terminal.output import complain
@@ -309,12 +310,6 @@ def has_account(user: Resource) -> bool:
     reports Conflict.
     """
     return bool(OwnershipStatus(user.recorded).uuid) and reason_of(user) != Reason.CONFLICT
-
-
-def describe_state(user: Resource) -> str:
-    """Return a sentence with the reason and the message of the LldapUser's Ready condition."""
-    ready = ready_of(user.recorded)
-    return f"LldapUser {user.key} says {ready.get('reason')}: {ready.get('message')}"
 
 
 def require_active(user: Resource) -> None:

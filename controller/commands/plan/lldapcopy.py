@@ -248,12 +248,12 @@ class PasswordsCopy(Passwords):
 
     def needs_logout(self) -> bool:
         """Return what the command's own login has shown, because a new token would be stored."""
-        return self.needed_logout
+        return self.last_known_to_need_logout
 
     @property
-    def needed_logout(self) -> bool:
+    def last_known_to_need_logout(self) -> bool:
         """Whether the real lldap left sessions open when the command logged in."""
-        return self._real.needed_logout
+        return self._real.last_known_to_need_logout
 
     def end_sessions(self, user_id: str, password: bytes) -> bool:
         """Return whether the account's sessions could be ended, without ending them.

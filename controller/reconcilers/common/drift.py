@@ -39,7 +39,7 @@ def advise_on_reopened_account(user: Resource, now: datetime.datetime) -> str:
         way_back = how_to_enable(user)
     return (
         f"To let {name} back in, {way_back}. If no admin made the change, follow "
-        '"Somebody else has used an account" in docs/guides/joining-and-leaving.md'
+        '"Somebody else has used an account" in docs/run/stolen-login.md'
     )
 
 

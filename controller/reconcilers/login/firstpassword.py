@@ -85,17 +85,25 @@ class FirstPasswords:
             self.generated.ensure(ctx, renew=not is_written)
         secret = self.secret.read(ctx)
         is_set = is_resumed and self.secret.verify(ctx, secret)
+        may_leave_sessions = is_set or self.secret.passwords.last_known_to_need_logout
         if not is_set:
             if is_resumed and not self._may_register_again(ctx, before, secret):
                 return self._give_up(ctx)
             self._register(ctx, before, secret, is_reset=is_reset)
         if is_reset:
-            self._end_sessions(ctx, secret)
+            needs_logout = self.secret.passwords.needs_logout()
+            if may_leave_sessions and not needs_logout:
+                # The password may have been set before an upgrade of lldap, which ends no session.
+                self._register(ctx, before, secret, is_reset=True)
+                is_set = False
+            self._finish_reset(ctx, secret, needs_logout=needs_logout)
         return self.secret.note_first(ctx, secret, registered=not is_set)
 
-    def _end_sessions(self, ctx: LoginContext, secret: SecretPassword) -> None:
+    def _finish_reset(
+        self, ctx: LoginContext, secret: SecretPassword, *, needs_logout: bool
+    ) -> None:
         message = f"the password of {ctx.lldap_name} was reset"
-        if not self.sessions.passwords.needs_logout():
+        if not needs_logout:
             message += ", and its sessions in lldap have ended"
         elif remaining := self.sessions.log_out(ctx.observed_user, secret.value):
             self.sessions.warn(ctx.resource, message, remaining)

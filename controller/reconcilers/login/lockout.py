@@ -213,11 +213,11 @@ class LockOuts:
     ) -> str | None:
         """Log the account out if lldap needs that, and return why sessions stay open, or "".
 
-        Return None if a lock-out that has waited for its turn must replace the password again.
+        Return None if the password must be replaced again.
         """
         if not self.sessions.passwords.needs_logout():
-            # An upgrade of lldap during the wait has ended no session, but a new password does.
-            return None if is_resumed and begun.needed_logout else ""
+            # If lldap was upgraded after the password was set, only another password ends sessions.
+            return None if begun.may_leave_sessions else ""
         try:
             return self.sessions.log_out(user, begun.password)
         except ReasonedError:
@@ -242,10 +242,12 @@ class LockOuts:
         with failures.deferred():
             self._replace_address(user)
         password = strong_password().encode()
-        needed_logout = self.sessions.passwords.needed_logout
+        may_leave_sessions = self.sessions.passwords.last_known_to_need_logout
         locked = self.sessions.replace_password(user, password)
         date = password_date(locked) if locked else ""
-        begun = UnconfirmedLockOut(password, date, self.clock.monotonic() + SECOND, needed_logout)
+        begun = UnconfirmedLockOut(
+            password, date, self.clock.monotonic() + SECOND, may_leave_sessions
+        )
         # Write the password record again, in case the first write failed, or was skipped because
         # the account was already locked out. Without the record, the random password would later be
         # mistaken for a password that the person chose.

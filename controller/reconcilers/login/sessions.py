@@ -56,10 +56,13 @@ class Sessions:
         return self.directory.read_user(user.id, report=False)
 
     def _lock_out(self, user: User) -> str:
-        """Replace the account's password with a random value, and return `log_out`'s result."""
+        """Replace the password with a random value, and return why sessions stay open, or "".
+
+        lldap is asked last, so that a slow response cannot keep the former password working.
+        """
         password = strong_password().encode()
         self.replace_password(user, password)
-        return self.log_out(user, password)
+        return self.log_out(user, password) if self.passwords.needs_logout() else ""
 
     def log_out(self, user: User, password: bytes) -> str:
         """End the account's sessions, using a password that was just set.
@@ -95,7 +98,7 @@ class Sessions:
         logout needs a known password, so the password is replaced first.
         """
         account = view.account(user)
-        if may_have_privileged_session(view, account) and self.passwords.needs_logout():
+        if may_have_privileged_session(view, account):
             # Record the lock-out first, because the deletion may still be cancelled. The e-mail
             # address is kept, so the person could then set a password through "Forgot password".
             # The password record must therefore not say that the account has no password.
@@ -116,8 +119,6 @@ class Sessions:
         Return False if the operator has no working password, so that the logout is still due.
         Otherwise return True. A Warning is sent if any sessions stay open.
         """
-        if not self.passwords.needs_logout():
-            return True
         user = account.user
         owner = account.active_owner
         told = account.owner or view.subject
@@ -133,6 +134,8 @@ class Sessions:
                     write_record(self.directory, user, record)
             self.warn(told, left, self._lock_out(user))
             failures.raise_first()
+            return True
+        if not self.passwords.needs_logout():
             return True
         password = account.owner and self._known_password(account.owner)
         remaining = self._try_log_out(user, password) if password else None

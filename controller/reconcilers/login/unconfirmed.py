@@ -28,7 +28,7 @@ class UnconfirmedLockOut:
     If lldap stores dates in whole seconds, a password that the person sets within that second has
     the same date. Only a later login or verification shows that no such password was set.
     """
-    needed_logout: bool
+    may_leave_sessions: bool
     """Whether the password may have been set on an lldap that leaves sessions open."""
     sessions: str | None = None
     """Why sessions stay open, or "" if they have ended, or None while the logout is still due."""

@@ -174,7 +174,7 @@ def test_doctor_demands_action_for_password_on_disabled_account_but_not_for_othe
     session, repairs = doctor(bed)
     assert session.startswith("ACTION  disabled accounts: somebody set the password of ann")
     assert "-> To let ann back in, remove spec.disabled" in session
-    assert '"Somebody else has used an account" in docs/guides/joining-and-leaving.md' in session
+    assert '"Somebody else has used an account" in docs/run/stolen-login.md' in session
     assert (repairs[:4], repairs.count("undid"), repairs.count("change stay")) == ("note", 2, 1)
     assert "expiresAt" not in session + repairs
 

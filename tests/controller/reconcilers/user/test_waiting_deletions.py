@@ -41,14 +41,11 @@ def test_admin_deletion_waits_while_admin_group_is_paused_or_in_dry_run(bed, ann
 
 @pytest.mark.parametrize("has_secret", [True, False])
 def test_switching_to_retain_during_deletion_restores_password_or_warns(bed, has_secret):
-    """Only an lldap before 0.6.4 needs a new password for a logout before the deletion."""
-
     def lose_deletions(call, forward):
         if call.operation == "deleteUser":
             raise ConnectionLostError(sent=False)
         return forward(call)
 
-    bed.lldap.is_before_0_6_4 = True
     allow(bed, ADMINS)
     joins(bed, "wiki", ["lldap_admin"], **(generate("wiki") if has_secret else {}))
     bed.lldap.hooks.append(lose_deletions)
