@@ -7,11 +7,11 @@ import yaml
 
 from controller.process.clock import SystemClock
 from tests.docs.household import START
-from tests.docs.readme import follow_default_route
 from tests.docs.sections import INSTALLERS, WITH_HELM
 from tests.e2e.reallldap.bed import LldapAdmin, RealLldap
 from tests.e2e.reallldap.ldap import Ldap
 from tests.e2e.reallldap.servers import NEWEST, LldapProcess
+from tests.e2e.reallldap.strictdoctor import follow_readme
 from tests.support.cluster import new_cluster
 from tests.support.docnodes import cluster_walk
 from tests.support.docpages import DOCS, blocks
@@ -39,7 +39,7 @@ class Admin:
 
     def install_as_in_readme(self):
         (self.folder / NO_PLUGIN).touch()
-        follow_default_route(self.reader)
+        follow_readme(self.reader)
 
     def install_for_one_admin(self):
         self.reader.go(START, stop=WITH_HELM)

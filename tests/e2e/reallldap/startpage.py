@@ -5,7 +5,6 @@ kubectl is real, and talks to the sandbox's API server. The plugin runs in this 
 """
 
 import functools
-import re
 import shlex
 import shutil
 import sqlite3
@@ -26,7 +25,8 @@ from tests.docs.applications import Application
 from tests.docs.household import PEOPLE, START, accounts_of, authelia_values, make_groups
 from tests.e2e.reallldap.bed import LldapAdmin, RealLldapBed, hang_up
 from tests.e2e.reallldap.ldap import BASE
-from tests.e2e.reallldap.servers import NEWEST, LldapProcess, is_before_0_6_4, needs_newest
+from tests.e2e.reallldap.servers import NEWEST, LldapProcess, needs_newest
+from tests.e2e.reallldap.strictdoctor import without_advice_to_upgrade
 from tests.support import oneadmin
 from tests.support.bed import ADMIN_PASSWORD, CLUSTER
 from tests.support.copiedbed import CopyableBed
@@ -68,13 +68,6 @@ def _settings(values):
     return {"LLDAP_VIRTUAL_GROUP_NAMESPACE": HOME} | {
         k: v for k, v in settings.items() if not k.endswith("_FILE")
     }
-
-
-def _without_advice_to_upgrade(code, said):
-    """Check that `doctor --strict` fails for an older lldap. Return its code for all the rest."""
-    findings = re.findall("(?m)^(?:ACTION|WRONG) +(.*?):", said)
-    assert (code, findings.count("lldap's version")) == (1, 1), said
-    return int(len(findings) > 1)
 
 
 class StartPageBed(RealLldapBed, CopyableBed):
@@ -135,8 +128,7 @@ class StartPageBed(RealLldapBed, CopyableBed):
             if " disable " in line and "--yes" not in line:
                 line += " --yes"  # The test has no terminal for the confirmation prompt.
             ended, said = oneadmin.command(self, *shlex.split(line)[2:], environ=environ)
-            if line == DOCTOR and is_before_0_6_4(NEWEST):
-                ended = _without_advice_to_upgrade(ended, said)
+            ended, said = without_advice_to_upgrade(line, ended, said)
         else:
             ended, said = self.shell.run(line, self.step if operator else self.api.step)
         assert ended == code, f"{line}:\n{said}"

@@ -12,10 +12,10 @@ import pytest
 import yaml
 
 from tests.docs.household import START
-from tests.docs.readme import follow_default_route
 from tests.docs.sections import INSTALL, INSTALLERS, WITH_HELM
 from tests.e2e.reallldap.ldap import Ldap, binds
 from tests.e2e.reallldap.servers import NEWEST, LldapProcess, needs_newest
+from tests.e2e.reallldap.strictdoctor import follow_readme
 from tests.support.cluster import new_cluster
 from tests.support.docnodes import cluster_walk
 from tests.support.docpages import DOCS, blocks
@@ -103,7 +103,7 @@ def commands_of(page, heading):
 
 def test_recipe_with_kubectl_alone_gives_access_to_exactly_the_active_people(admin, tmp_path):
     (tmp_path / NO_PLUGIN).touch()
-    follow_default_route(admin.reader)
+    follow_readme(admin.reader)
     admin.reader.go(INSTALL, start="## Generated passwords")
     _, in_pod, _, users, groups, apply = commands_of(*RECIPE)
     admin.type(in_pod)
@@ -144,7 +144,7 @@ def become_team(admin):
 @pytest.mark.parametrize("who", ["admin", "team"])
 def test_recipe_leaves_one_manifest_for_each_account_after_three_months(admin, tmp_path, who):
     (tmp_path / NO_PLUGIN).touch()
-    follow_default_route(admin.reader)
+    follow_readme(admin.reader)
     admin.reader.go(INSTALL, start="## Generated passwords")
     admin.type("kubectl create namespace team-a")
     admin.type("kubectl apply --server-side -f docs/examples/tenants/name-prefixes.yaml")
