@@ -313,13 +313,13 @@ def test_demoted_admin_causes_a_warning_only_if_the_session_keeps_its_privileges
 
 
 @both_versions
-def test_reset_and_enable_warn_of_browsers_only_on_an_older_lldap(is_older):
+def test_reset_disable_and_enable_warn_of_browsers_only_on_an_older_lldap(is_older):
     bed, _ = admin_bob(is_before_0_6_4=is_older)
     said = [run_on(bed, "reset-password", "bob", "--yes").said]
-    assert run_on(bed, "disable", "bob", "--yes").code == 0
+    said.append(run_on(bed, "disable", "bob", "--yes").said)
     said.append(run_on(bed, "enable", "bob").said)
     said += [note for _, _, reason, note in bed.events.seen if reason == "PasswordReset"]
-    assert ["browser" in each for each in said] == [is_older] * 3
+    assert ["browser" in each for each in said] == [is_older] * 4
 
 
 def test_reset_warns_of_browsers_on_an_older_lldap_if_the_caller_cannot_reach_lldap():

@@ -105,7 +105,8 @@ def check_waiting_lock_outs(
             _SUBJECT,
             "these LldapUsers are disabled or expired, but their lock-out is still waiting, so the "
             f"people may be able to log in: {join_names(keys)}",
-            "fix the other findings. The operator locks these people out once it can reach lldap",
+            "fix the other findings. The operator locks these people out once it can reach lldap, "
+            "unless their object is paused",
         )
 
 

@@ -98,13 +98,17 @@ class Accounts:
                 return [f"note: while account {account.id} is disabled, {PHOTO_COST}: {PHOTO_FIX}."]
         return []
 
+    def ends_sessions(self, user: Resource) -> bool:
+        """Return whether this LldapUser's lldap can be read, and ends sessions itself."""
+        return self.serves(user) and bool(self._servers.session.last_known_to_end_sessions)
+
     def describe_refresh_tokens(self, user: Resource) -> list[str]:
         """Return a warning about browsers that are logged in, unless lldap ends sessions itself.
 
         lldap's login page uses a browser's refresh token without asking for the password. Before
         0.6.4, neither a new password nor a lock-out revokes that token.
         """
-        if self.serves(user) and self._servers.session.last_known_to_end_sessions:
+        if self.ends_sessions(user):
             return []
         warning = (
             f"Before lldap 0.6.4, a browser that logged in as {lldap_name_of(user)} during the "

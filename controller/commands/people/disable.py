@@ -61,14 +61,17 @@ _LAST_ADMIN: Final = (
 )
 _STILL_VALID: Final = """\
 Still valid: sessions and tokens of applications, and passkeys and SSH keys where the application's
-  filter finds disabled people. Before lldap 0.6.4, open LDAP connections stay valid too.
-  See "What stays valid" in the manual."""
+  filter finds disabled people. See "What stays valid" in the manual."""
+_VALID_ON_OLDER_LLDAP: Final = (
+    "Before lldap 0.6.4, open LDAP connections and logged-in browsers stay valid too."
+)
 
 
 @reporting
 def main(arguments: argparse.Namespace, servers: Servers) -> int:
     """Run the command and return its exit code."""
-    command = _Disable(servers)
+    users = Users(servers)
+    command = _Disable(servers, users)
     batch = Batch()
     found = batch.each(command.find, dict.fromkeys(map(user_key, arguments.names)))
     if enabled := [each for each in found if _is_new(each) or not each.spec.get("disabled")]:
@@ -78,15 +81,17 @@ def main(arguments: argparse.Namespace, servers: Servers) -> int:
     batch.each(command.write, locked)
     if batch.each(command.wait, locked):
         say(_STILL_VALID)
+        if not all(map(users.accounts.ends_sessions, locked)):
+            say(_VALID_ON_OLDER_LLDAP)
     return batch.code
 
 
 class _Disable:
     """The steps of the `disable` command. A step raises RefusedError if it cannot go ahead."""
 
-    def __init__(self, servers: Servers) -> None:
+    def __init__(self, servers: Servers, users: Users) -> None:
         self._servers = servers
-        self._users = Users(servers)
+        self._users = users
         self._files = Files(servers)
         self._without_file: dict[str, Manifest] = {}
         # Maps a username to the reason why its new manifest cannot go into the --output folder.

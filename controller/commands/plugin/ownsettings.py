@@ -23,6 +23,19 @@ SHIPPED: Final = {
     "LOG_LEVEL": "info",
 }
 """The data of `lldap-operator-config` in an unedited deploy/install.yaml."""
+SHIPPED_FOR_ONE_ADMIN: Final = SHIPPED | {
+    "LLDAP_ADOPTION": "IfUnprivileged",
+    "LLDAP_ALLOW_UNMANAGED_REFERENCES": "true",
+    "LLDAP_DELETION_DELAY_SECONDS": "5m",
+    "LLDAP_RECYCLE_BIN_SECONDS": "7d",
+    "LLDAP_MASS_DELETION_THRESHOLD": "3",
+    "LLDAP_VIRTUAL_GROUP_NAMESPACE": "people",
+    "LLDAP_CLUSTER_ID": "home",
+    "LLDAP_ADMIN_USERNAME": "kubernetes",
+    "LLDAP_LDAP_URL": "ldap://lldap.lldap.svc:3890",
+    "LLDAP_BASE_DN": "dc=example,dc=org",
+}
+"""The same for deploy/install-one-admin.yaml."""
 
 
 class OwnSettings:
@@ -69,7 +82,7 @@ class OwnSettings:
     def overridden(self) -> dict[str, list[str]]:
         """Return the user's settings that this ConfigMap overrides, by the ConfigMap that has them.
 
-        A value that install.yaml ships is left out, because the user has not chosen it.
+        A value that a raw manifest ships is left out, because the user has not chosen it.
         """
         if not self.is_read:
             return {}
@@ -79,7 +92,8 @@ class OwnSettings:
             source: sorted(
                 name
                 for name, value in (self._container.read_config_map(source) or {}).items()
-                if name in own and value not in {own[name], SHIPPED.get(name)}
+                if name in own
+                and value not in {own[name], SHIPPED.get(name), SHIPPED_FOR_ONE_ADMIN.get(name)}
             )
             for source in sources[: sources.index(self.name)]
         }

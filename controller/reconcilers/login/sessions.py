@@ -151,7 +151,7 @@ class Sessions:
             EventReason.SESSIONS_REMAIN,
             f"{left}, but before lldap 0.6.4, an open session keeps those privileges for up to a "
             "day. To end it, have the person log out of lldap, or set spec.disabled on the "
-            "LldapUser",
+            "LldapUser, which also destroys the password",
         )
         return False
 
