@@ -166,6 +166,9 @@ def test_api_server_errors_are_classified_with_the_expected_status_kind(rest, na
 
 @pytest.mark.envtest
 @pytest.mark.slow
+# Python 3.11.7 does not close its TLS socket if the server resets the connection before the
+# handshake, and gives the caller no reference to it. Such a socket has no remote address.
+@pytest.mark.filterwarnings("ignore:unclosed .*TLSSocket(?!.*raddr):ResourceWarning")
 def test_informer_catches_up_within_seconds_after_api_server_restart_or_etcd_restore(tmp_path):
     """The 501 ConfigMaps need two list pages.
 
