@@ -104,6 +104,7 @@ def test_mass_deletion_is_reported_until_it_is_undone_or_confirmed(site, people,
     assert len(logged(site, "DeletionDelayed")) == 1
     if what == "objects":
         wait_until(lambda: all(site.notes(each, "Recycled") for each in people), "the events")
+        wait_until(lambda: any(site.notes(e, "DeletionDelayed") for e in people), "the Warning")
         assert sum(len(site.notes(each, "DeletionDelayed")) for each in people) == 1
     assert re.search(rf"ACTION +deletion delay: in \d+ \w+, .*user {people[0]}", doctor(site))
 
