@@ -10,7 +10,7 @@ import pytest
 import yaml
 
 from controller.commands.generate.rawmanifest import FOLDERS, raw_manifest
-from controller.commands.plugin.ownsettings import SHIPPED, SHIPPED_FOR_ONE_ADMIN
+from controller.commands.plugin.ownsettings import PLACEHOLDERS, SHIPPED
 from tests.support.cluster import documents
 from tests.support.kustomize import DEPLOY, build, identity, one
 
@@ -34,7 +34,7 @@ def test_raw_manifest_generator_rejects_unsupported_kustomization_field(tmp_path
 def test_doctor_knows_the_values_of_an_unedited_install_yaml():
     assert one(documents(DEPLOY / "install.yaml"), "ConfigMap")["data"] == SHIPPED
     for_one_admin = one(documents(DEPLOY / "install-one-admin.yaml"), "ConfigMap")
-    assert for_one_admin["data"] == SHIPPED_FOR_ONE_ADMIN
+    assert PLACEHOLDERS.items() <= for_one_admin["data"].items()
 
 
 def test_generated_passwords_yaml_adds_only_the_components_rule_and_policy():

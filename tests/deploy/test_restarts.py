@@ -180,7 +180,7 @@ def test_own_settings_are_missed_until_applied_and_outlast_each_raw_manifest(ins
 
     kubectl(*SERVER_SIDE, text=own_objects((DEPLOY / "install-one-admin.yaml").read_text()))
     installation.restart()
-    assert "overrides the values of LLDAP_ADOPTION, LLDAP_CLUSTER_ID in" in installation.in_pod()
+    assert "overrides the values of LLDAP_ADOPTION in" in installation.in_pod()
 
     kubectl(*SERVER_SIDE, text=manifest)
     kubectl("-n", HOME, "delete", "configmap", "lldap-operator-settings")

@@ -23,19 +23,13 @@ SHIPPED: Final = {
     "LOG_LEVEL": "info",
 }
 """The data of `lldap-operator-config` in an unedited deploy/install.yaml."""
-SHIPPED_FOR_ONE_ADMIN: Final = SHIPPED | {
-    "LLDAP_ADOPTION": "IfUnprivileged",
-    "LLDAP_ALLOW_UNMANAGED_REFERENCES": "true",
-    "LLDAP_DELETION_DELAY_SECONDS": "5m",
-    "LLDAP_RECYCLE_BIN_SECONDS": "7d",
-    "LLDAP_MASS_DELETION_THRESHOLD": "3",
-    "LLDAP_VIRTUAL_GROUP_NAMESPACE": "people",
+PLACEHOLDERS: Final = {
     "LLDAP_CLUSTER_ID": "home",
     "LLDAP_ADMIN_USERNAME": "kubernetes",
     "LLDAP_LDAP_URL": "ldap://lldap.lldap.svc:3890",
     "LLDAP_BASE_DN": "dc=example,dc=org",
 }
-"""The same for deploy/install-one-admin.yaml."""
+"""The further values in deploy/install-one-admin.yaml that its user is told to replace."""
 
 
 class OwnSettings:
@@ -82,7 +76,7 @@ class OwnSettings:
     def overridden(self) -> dict[str, list[str]]:
         """Return the user's settings that this ConfigMap overrides, by the ConfigMap that has them.
 
-        A value that a raw manifest ships is left out, because the user has not chosen it.
+        A placeholder or a value of install.yaml is left out, because the user has not chosen it.
         """
         if not self.is_read:
             return {}
@@ -93,7 +87,7 @@ class OwnSettings:
                 name
                 for name, value in (self._container.read_config_map(source) or {}).items()
                 if name in own
-                and value not in {own[name], SHIPPED.get(name), SHIPPED_FOR_ONE_ADMIN.get(name)}
+                and value not in {own[name], SHIPPED.get(name), PLACEHOLDERS.get(name)}
             )
             for source in sources[: sources.index(self.name)]
         }

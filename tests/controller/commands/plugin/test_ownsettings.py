@@ -10,7 +10,7 @@ import pytest
 from controller.commands.cluster.installers import how_to_set, locate_settings
 from controller.commands.plugin.discovery import find_operator
 from controller.commands.plugin.mismatches import RunningOperator
-from controller.commands.plugin.ownsettings import SHIPPED, SHIPPED_FOR_ONE_ADMIN
+from controller.commands.plugin.ownsettings import PLACEHOLDERS, SHIPPED
 from tests.controller.commands.plugin.installs import HOME, Cluster, secret
 
 NAME = "lldap-operator-settings"
@@ -117,9 +117,9 @@ def test_only_the_users_own_values_count_as_overridden():
     assert reported(cluster) == []
 
 
-def test_values_of_the_manifest_for_one_admin_do_not_count_as_overridden():
+def test_placeholders_of_the_manifest_for_one_admin_do_not_count_as_overridden():
     own = {"LLDAP_BASE_DN": "dc=home,dc=arpa", "LLDAP_CLUSTER_ID": "attic"}
-    assert running(installed(own, **SHIPPED_FOR_ONE_ADMIN)).own_settings.overridden() == {}
+    assert running(installed(own, **PLACEHOLDERS)).own_settings.overridden() == {}
 
 
 def test_own_setting_that_the_deployment_overrides_is_reported_without_its_value():
