@@ -95,7 +95,8 @@ def test_doctor_advises_waiting_while_only_the_logout_is_missing(bed, why, has_d
         assert code == 1
         assert "but their lock-out is not complete yet: ann\n" in said
         assert "-> wait, and run doctor again" in said
-        assert "1 finding needs attention" in said
+        # An lldap without dates is also too old, which is the second finding.
+        assert ("1 finding needs" if has_dates else "2 findings need") in said
     wait(bed)
     assert "lock-outs" not in strict_doctor(bed)[1]
 
