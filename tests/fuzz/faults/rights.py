@@ -266,7 +266,11 @@ class Rights:
             yield "the policy is Ignore"
         value = self._stores.secret_value(obj)
         known = value is not None and self._stores.logs_in(user_id, value)
-        if known and user_id not in self.registered:
+        # An interrupted reset may have set the password before an upgrade of lldap, which ends no
+        # session. So the operator sets that password again if lldap then ends sessions itself.
+        words = row.attributes.get(PASSWORD_ATTRIBUTE, [""])[0].split()
+        ends_sessions = {"setting", "was=reset"} <= set(words) and self._stores.ends_sessions
+        if known and user_id not in self.registered and not ends_sessions:
             yield "lldap has this password already"
         own_choice = self._stores.password_of(user_id) == f"{user_id}'s own password"
         once = policy in {"InitialOnly", "GenerateOnce"} and not _asks_for_reset(obj)

@@ -151,9 +151,14 @@ class Stores:
         """Return whether the user can log in with `password`."""
         return self.password_of(user_id) == password.decode(errors="replace")
 
+    @property
+    def ends_sessions(self):
+        """Whether a new password or a deletion ends an account's sessions in this lldap."""
+        return not self._bed.lldap.is_before_0_6_4
+
     def token_outlasts_deletion(self, user_id):
         """Return whether the user has an admin's session that would outlast the account."""
-        return self._bed.lldap.is_before_0_6_4 and self.token_rights(user_id) == "admin"
+        return not self.ends_sessions and self.token_rights(user_id) == "admin"
 
     def token_rights(self, user_id):
         """Return the privileges of the user's session, or None if the workload opened none."""
