@@ -160,9 +160,9 @@ class PasswordExchange:
         If the response to the final request is lost, the password may or may not have been set.
 
         If another client changes the password between the two requests, lldap refuses the second.
-        The registration then starts again at once. `kept` saves the repeat its Argon2, so it is
-        quicker than a leaver who keeps changing the password to hold off the lock-out. Raises
-        RegistrationOutdated after REGISTRATIONS refusals.
+        The registration then starts again at once. The repeat takes its key from `kept` instead of
+        running Argon2, so it is quicker than a leaver who keeps changing the password to hold off
+        the lock-out. Raises RegistrationOutdated after REGISTRATIONS refusals.
         """
         for _ in range(REGISTRATIONS - 1):
             with suppress(RegistrationOutdated):
@@ -430,7 +430,7 @@ class Passwords:
 
     @property
     def last_known_to_need_logout(self) -> bool:
-        """The result of `needs_logout` when lldap last issued a token. No request is sent."""
+        """Whether lldap needed logouts when it last issued a token. No request is sent."""
         return not (isinstance(self._session, Session) and self._session.last_known_to_end_sessions)
 
     def end_sessions(self, user_id: str, password: bytes) -> bool:
@@ -438,7 +438,7 @@ class Passwords:
 
         Return False if `password` is not the user's password.
 
-        This is for an lldap before 0.6.4, and reaches less than a new password does on a later one.
+        Only an lldap before 0.6.4 needs this logout, which has two limits there.
         The refresh tokens of the user's other logins stay valid. They yield new access tokens with
         the groups that the user has at that time. If the account is deleted afterwards and lldap
         restarts, lldap accepts the invalidated tokens again until they expire.

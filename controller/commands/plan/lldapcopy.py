@@ -247,7 +247,10 @@ class PasswordsCopy(Passwords):
         )
 
     def needs_logout(self) -> bool:
-        """Return what the command's own login has shown, because a new token would be stored."""
+        """Return whether lldap needed logouts when the command logged in.
+
+        A plan does not ask lldap again, because lldap would store a new token for each request.
+        """
         return self.last_known_to_need_logout
 
     @property

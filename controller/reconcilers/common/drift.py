@@ -29,8 +29,8 @@ SHARED_ID_COUNT = 3
 def advise_on_reopened_account(user: Resource, now: datetime.datetime) -> str:
     """Return advice for a locked-out account whose password or address was changed in lldap.
 
-    Usually an admin wanted to let the person back in, so that advice comes first. Otherwise a
-    person who is still logged in to the account, or to an admin's account, has made the change.
+    Usually an admin wanted to let the person back in, so that advice comes first. Otherwise the
+    change probably came from a person who is logged in to the account or to an admin's account.
     """
     name = lldap_name_of(user)
     if disabled_reason(user, now) is Reason.EXPIRED:
