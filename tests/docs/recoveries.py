@@ -1,4 +1,4 @@
-"""Names the code blocks of the recovery procedures, for the tests that run them in other orders."""
+"""Names the code blocks of the recovery and upgrade procedures, for the tests that combine them."""
 
 from typing import NamedTuple
 
@@ -7,6 +7,7 @@ from tests.support.docpages import DOCS, blocks
 _RESTORE = list(blocks(DOCS / "run/backup.md"))
 _STOLEN = list(blocks(DOCS / "run/stolen-login.md"))
 _OLDER = list(blocks(DOCS / "run/older-lldap.md"))
+_UPGRADE = list(blocks(DOCS / "run/upgrade.md"))
 
 
 class Step(NamedTuple):
@@ -55,7 +56,7 @@ class StolenLoginPage:
 
 
 class OlderLldapPage:
-    """The blocks of docs/run/older-lldap.md, which end a stolen login in lldap's database."""
+    """The blocks of docs/run/older-lldap.md."""
 
     stop = _step(_OLDER, "--replicas=0")
     write_statements = _step(_OLDER, "jwt_refresh_storage")
@@ -63,3 +64,12 @@ class OlderLldapPage:
     sqlite_pod = (DOCS / "examples/sqlite/sqlite-pod.yaml").read_text()
     in_sqlite = _step(_OLDER, "import sqlite3")
     start = _step(_OLDER, "--replicas=1")
+    replace_jwt_secret = _text(_OLDER, "jwt-secret")
+
+
+class UpgradePage:
+    """The blocks of docs/run/upgrade.md."""
+
+    apply_raw_manifest = _text(_UPGRADE, "deploy/install.yaml")
+    change_lldaps_image = _text(_UPGRADE, "lldap-server")
+    end_logins_of_leavers = _text(_UPGRADE, "reconcile-at")

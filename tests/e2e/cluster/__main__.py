@@ -3,12 +3,13 @@
 Set CLUSTER to a folder with scripts that create a cluster on this machine, or set KUBECONFIG to use
 an existing, empty cluster. An existing cluster must already have these tags of the image
 lldap-operator: the current VERSION, the commit of each earlier release, and `ldap-utils` (any image
-that contains ldapsearch). The test needs pipx, and with CLUSTER also docker-registry and skopeo.
+that contains ldapsearch). The test needs pipx. With CLUSTER, it also needs docker-registry, skopeo,
+and lldap 0.6.3 in LLDAP_SERVERS.
 
 ONLY=readme runs only the README's route, from install.yaml to a login and a failover. ONLY=teams,
-ONLY=protections, ONLY=recovery and ONLY=small run only the steps of the module with that name.
-These parts need no pipx, docker-registry or skopeo. They need the image tag VERSION, and
-protections.py also needs the tag of 0.9.0.
+protections, recovery, older or small runs only the steps of the module with that name. These parts
+need no pipx, docker-registry or skopeo. They need the image tag VERSION. protections.py also needs
+the tag of 0.9.0, and older.py needs the tag of 0.14.0.
 
 STEPS=WORD,WORD runs only the steps whose name contains one of the words. Name the steps that they
 build on too, because every run begins with an empty cluster.
@@ -29,6 +30,7 @@ from controller.api import KINDS
 from controller.api.names import RECONCILE_AT_ANNOTATION, RECYCLE_BIN_ATTRIBUTE
 from tests.compat.released.commits import COMMITS, FIRST_COMMIT, LAST_VERSION, versions_since
 from tests.docs.readme import SETTINGS
+from tests.e2e.cluster import older
 from tests.e2e.cluster.chores import Chores
 from tests.e2e.cluster.installation import BASE_DN, IMAGE, LDAP_URL, NAME, Installation
 from tests.e2e.cluster.place import Lldap, OwnCluster, Place, wait
@@ -52,7 +54,7 @@ from tests.support.docpages import DOCS, blocks
 
 FIRST_RELEASE, SECOND_RELEASE = FIRST_COMMIT, COMMITS["0.1.0"]
 THIRD_RELEASE, LAST_RELEASE = COMMITS["0.2.0"], COMMITS[LAST_VERSION]
-PARTS = ("readme", "teams", "protections", "recovery", "small")
+PARTS = ("readme", "teams", "protections", "recovery", "older", "small")
 SHARED = "security"
 PRUNED = "pruned"
 NAMESPACES = (NAME, SHARED, PEOPLE, APPS, PRUNED, TEAM, "auth", "lldap", *TEAMS, *WATCHED_TEAMS)
@@ -480,14 +482,11 @@ def main():
         "teams": test.teams.steps(),
         "protections": test.protections.steps(),
         "recovery": Recoveries(place).steps(),
+        "older": older.steps(place),
         "small": SmallSteps(place).steps(),
     }
     all_steps = [
-        *parts["readme"],
-        *parts["teams"],
-        *parts["protections"],
-        *parts["recovery"],
-        *parts["small"],
+        *(step for part in PARTS for step in parts[part]),
         ("quick start", test.first_steps.quick_start),
         ("three installers", test.first_steps.installers),
         ("start page and rebuild", test.first_steps.start_page),

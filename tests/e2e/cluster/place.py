@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import shutil
 import subprocess
 import tarfile
 import tempfile
@@ -18,6 +19,7 @@ from controller.version import VERSION
 from lldap.opaque import Argon2, Version
 from tests.e2e.reallldap.bed import RealLldap
 from tests.e2e.reallldap.ldap import Ldap
+from tests.e2e.reallldap.servers import FOLDER as LLDAP_SERVERS
 from tests.support import webforms
 from tests.support.kustomize import KUBECTL, ROOT
 from tests.support.lldap_session import log_in
@@ -84,6 +86,9 @@ class Place:
 
     def build(self, source, tag):
         """Do nothing, because an existing cluster must already have the image."""
+
+    def provide_lldap(self, version, manifest):
+        """Do nothing, because an existing cluster pulls the image that `manifest` names."""
 
     @contextmanager
     def checkout(self, commit):
@@ -157,6 +162,19 @@ class OwnCluster(Place):
         """Build an image from the folder `source`, and import it into the cluster's node."""
         run(str(self._folder / "images.sh"), str(source), tag)
         self._settings(f"client images import {self.archive(tag)}")
+
+    def provide_lldap(self, version, manifest):
+        """Build an image with that version of lldap, and name it in the file `manifest`.
+
+        The node cannot pull images, so this replaces the program in the image that `up` has built.
+        """
+        tag = f"lldap-{version}"
+        with tempfile.TemporaryDirectory() as folder:
+            shutil.copy(LLDAP_SERVERS / tag, folder)
+            Path(folder, "Dockerfile").write_text(f"FROM cluster/lldap:1\nCOPY {tag} /app/lldap\n")
+            self.build(folder, tag)
+        image = f"image: lldap-operator:{tag}"
+        manifest.write_text(re.sub(r"image: \S+", image, manifest.read_text()))
 
     def on_the_node(self):
         """Return a command prefix that runs a command in the node's network namespace."""

@@ -40,11 +40,12 @@ OWN = "what the person chose"
 EVERY_WAY = {"password", "token", "refresh token"}
 
 
-class Thief:
-    """A client that knows dana's first password, and keeps the tokens of all its logins."""
+class Client:
+    """A client of lldap that knows one password, and keeps the tokens of all its logins."""
 
-    def __init__(self, place):
+    def __init__(self, place, username, password):
         self._place = place
+        self._credentials = {"username": username, "password": password}
         self._logins = []
 
     def ways_in(self):
@@ -58,8 +59,9 @@ class Thief:
                 refresh = {"refresh-token": login["refreshToken"]}
                 renewed = requests.get(f"{url}/auth/refresh", headers=refresh, timeout=30)
                 responses += [("token", used), ("refresh token", renewed)]
-            body = {"username": "dana", "password": PASSWORD}
-            logged_in = requests.post(f"{url}/auth/simple/login", json=body, timeout=30)
+            logged_in = requests.post(
+                f"{url}/auth/simple/login", json=self._credentials, timeout=30
+            )
         responses.append(("password", logged_in))
         assert {each.status_code for _, each in responses} <= {200, 401}, responses
         if logged_in.ok:
@@ -93,7 +95,8 @@ class Drill:
         self._is_for_one_admin = is_for_one_admin
         self._terminal = Terminal(place, home)
         self._reader = self._terminal.reader
-        self._thief = Thief(place)
+        self._operator = Installation(place)
+        self._thief = Client(place, "dana", PASSWORD)
         self._first_password = ""
         self._lldap = Lldap(place, "")
         self._app_password = ""
@@ -317,7 +320,7 @@ class Recoveries:
         lldap = Lldap(self._place, NEW_PASSWORD)
         lldap.add_user("dana", PASSWORD)
         lldap.add_user("uma", OWN)
-        thief = Thief(self._place)
+        thief = Client(self._place, "dana", PASSWORD)
         thief.ways_in()
         assert thief.ways_in() == EVERY_WAY
         page = OlderLldapPage
