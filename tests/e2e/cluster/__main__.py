@@ -112,6 +112,7 @@ class Walk:
         for name in (PEOPLE, APPS):
             self.place.kubectl("create", "namespace", name)
         with self.place.checkout(FIRST_RELEASE) as source:
+            self.place.provide_lldap(source)
             for part in ("crds", "all-in-one"):
                 text = self.place.kubectl("kustomize", str(source / "deploy" / part))
                 text = text.replace(f"{NAME}:0.1.0", f"{NAME}:{FIRST_RELEASE}")

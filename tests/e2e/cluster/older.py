@@ -17,7 +17,7 @@ from tests.e2e.cluster.place import wait
 from tests.e2e.cluster.recovery import EVERY_WAY, OWN, Client, Drill, empty
 from tests.support.docpages import ROOT
 
-OLDER_OPERATOR, OLDER_LLDAP = "0.14.0", "0.6.3"
+OLDER_OPERATOR = "0.14.0"
 DOCTOR = UpgradePage.apply_raw_manifest.splitlines()[-1]
 
 
@@ -67,8 +67,8 @@ class UpgradeDrill(Drill):
         """Follow today's pages with the older release's manifests, and return their folder."""
         commit, older = COMMITS[OLDER_OPERATOR], self._reader.folder / "older-deploy"
         with self._place.checkout(commit) as source:
+            self._place.provide_lldap(source)
             shutil.copytree(source / "deploy", older)
-        self._place.provide_lldap(OLDER_LLDAP, older / "lldap/lldap.yaml")
         for manifest in older.glob("install*.yaml"):
             text = manifest.read_text()
             manifest.write_text(text.replace(f"{NAME}:{OLDER_OPERATOR}", f"{NAME}:{commit}"))

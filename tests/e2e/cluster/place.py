@@ -87,8 +87,8 @@ class Place:
     def build(self, source, tag):
         """Do nothing, because an existing cluster must already have the image."""
 
-    def provide_lldap(self, version, manifest):
-        """Do nothing, because an existing cluster pulls the image that `manifest` names."""
+    def provide_lldap(self, source):
+        """Do nothing, because an existing cluster pulls the image that the sample lldap names."""
 
     @contextmanager
     def checkout(self, commit):
@@ -163,12 +163,13 @@ class OwnCluster(Place):
         run(str(self._folder / "images.sh"), str(source), tag)
         self._settings(f"client images import {self.archive(tag)}")
 
-    def provide_lldap(self, version, manifest):
-        """Build an image with that version of lldap, and name it in the file `manifest`.
+    def provide_lldap(self, source):
+        """Build an image for the sample lldap of the checkout `source`, and name it in the sample.
 
         The node cannot pull images, so this replaces the program in the image that `up` has built.
         """
-        tag = f"lldap-{version}"
+        manifest = source / "deploy/lldap/lldap.yaml"
+        tag = "lldap-" + re.search(r"image: lldap/lldap:v([\d.]+)", manifest.read_text())[1]
         with tempfile.TemporaryDirectory() as folder:
             shutil.copy(LLDAP_SERVERS / tag, folder)
             Path(folder, "Dockerfile").write_text(f"FROM cluster/lldap:1\nCOPY {tag} /app/lldap\n")
