@@ -7,6 +7,8 @@ import sansldap
 
 BASE = "dc=example,dc=com"
 SECONDS = 30.0
+# lldap 0.6.4 refuses a bind with this OPERATIONS_ERROR if the password changes during the bind.
+PASSWORD_CHANGED = "Could not verify user credentials"
 
 
 class Ldap:
@@ -22,9 +24,10 @@ class Ldap:
     def bind(self, user, password):
         """Bind as `user`, and return whether lldap accepts the password."""
         self._client.bind_simple(f"uid={user},ou=people,{BASE}", password)
-        code = self._exchange()[-1].result.result_code
-        assert code.name in {"SUCCESS", "INVALID_CREDENTIALS"}
-        return code.name == "SUCCESS"
+        result = self._exchange()[-1].result
+        code, message = result.result_code.name, result.diagnostics_message
+        assert code in {"SUCCESS", "INVALID_CREDENTIALS"} or message == PASSWORD_CHANGED, result
+        return code == "SUCCESS"
 
     def members(self, group):
         """Return the usernames that a `memberOf` search for the group finds."""
