@@ -12,7 +12,7 @@ from pathlib import Path
 
 from tests.compat.released.commits import COMMITS
 from tests.docs.recoveries import OlderLldapPage, StolenLoginPage, UpgradePage
-from tests.e2e.cluster.installation import NAME
+from tests.e2e.cluster.installation import NAME, Installation
 from tests.e2e.cluster.place import wait
 from tests.e2e.cluster.recovery import EVERY_WAY, OWN, Client, Drill, empty
 from tests.support.docpages import ROOT
@@ -24,7 +24,7 @@ DOCTOR = UpgradePage.apply_raw_manifest.splitlines()[-1]
 class UpgradeDrill(Drill):
     """One installation, in which lldap goes from 0.6.3 to the sample's version, and back.
 
-    dana's password is stolen and lee leaves before the upgrade. uma is logged in all the time.
+    Before the upgrade, dana's password is stolen and lee leaves. uma stays logged in during it.
     """
 
     def run(self):
@@ -87,7 +87,7 @@ class UpgradeDrill(Drill):
         if self._is_for_one_admin:
             commands = commands.replace("deploy/install.yaml", "deploy/install-one-admin.yaml")
         self._reader.type(commands)
-        self._operator.wait_rolled_out()
+        Installation(self._place).wait_rolled_out()
         self._check_doctor_advises_upgrade()
 
     def _check_doctor_advises_upgrade(self):
@@ -97,7 +97,7 @@ class UpgradeDrill(Drill):
 
     def _end_stolen_login(self):
         self._terminal.run(StolenLoginPage.disable)
-        assert self._thief.ways_in() == {"refresh token"}, "this is not an older lldap"
+        assert self._thief.ways_in() == {"refresh token"}, "on lldap 0.6.3, the refresh token stays"
         self._terminal.run(OlderLldapPage.stop)
         self._remove_logins()
         self._terminal.run(OlderLldapPage.start)

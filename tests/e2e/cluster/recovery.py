@@ -95,7 +95,6 @@ class Drill:
         self._is_for_one_admin = is_for_one_admin
         self._terminal = Terminal(place, home)
         self._reader = self._terminal.reader
-        self._operator = Installation(place)
         self._thief = Client(place, "dana", PASSWORD)
         self._first_password = ""
         self._lldap = Lldap(place, "")

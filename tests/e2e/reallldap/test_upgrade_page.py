@@ -10,11 +10,11 @@ from contextlib import ExitStack, closing
 
 import pytest
 
+from tests.docs.recoveries import UpgradePage
 from tests.e2e.reallldap.installation import SECONDS, Installation
 from tests.e2e.reallldap.ldap import Ldap
 from tests.e2e.reallldap.people import OWN, USER
 from tests.e2e.reallldap.servers import NEWEST, VERSIONS, is_before_0_6_4
-from tests.support.docpages import DOCS, blocks
 from tests.support.envtest import wait_until
 from tests.support.kustomize import KUBECTL, NO_KUBECTL
 from tests.support.lldap_session import ADMIN_PASSWORD, Session, simple_login
@@ -30,7 +30,6 @@ pytestmark = [
     pytest.mark.envtest,
 ]
 
-(ANNOTATE,) = (e.text for e in blocks(DOCS / "run/upgrade.md") if "reconcile-at" in e.text)
 ENABLED = ("stays", "program")
 LEAVERS = ("disabled", "expired")
 DELETED = ("purged", "restored")
@@ -98,7 +97,7 @@ def test_steps_end_the_logins_of_earlier_leavers_and_keep_enabled_accounts(site,
     assert still_logged_in(site, tokens) == set(tokens), "the upgrade ends no login"
 
     kubeconfig = installed_plane.write_kubeconfig(installed_plane.admin)
-    script = f'kubectl() {{ "{KUBECTL}" "$@"; }}\n{ANNOTATE}'
+    script = f'kubectl() {{ "{KUBECTL}" "$@"; }}\n{UpgradePage.end_logins_of_leavers}'
     identities = site.by_hand.identities()
     subprocess.run(["bash", "-ec", script], env=os.environ | {"KUBECONFIG": kubeconfig}, check=True)
     left = {*ENABLED, *DELETED}
