@@ -88,7 +88,8 @@ class Reason(enum.StrEnum):
         SETTLED,
         (
             "The account is in no group, and its password and e-mail address were replaced. Its "
-            "LldapMemberships are suspended. SSH keys and passkeys are not affected."
+            "SSH keys in lldap are switched off, and its LldapMemberships are suspended. Passkeys, "
+            "and copies of SSH keys outside lldap, are not affected."
         ),
         (
             "To give the access back, remove `spec.disabled` from the LldapUser, or set it to "
@@ -243,8 +244,8 @@ class Reason(enum.StrEnum):
             "`spec.allowedNamespaces` of the built-in group's LldapGroup, but anyone who may write "
             "lldap objects there then gets that group's rights, such as those of an admin. "
             "No object can manage the operator's own account. If the object is Terminating, "
-            "allowing the namespace finishes its deletion, and so does removing the person from "
-            "the built-in group in lldap. To keep the account or membership, first set "
+            "removing the person from the built-in group in lldap finishes its deletion, and so "
+            "does `disabled: true` in an LldapUser. To keep the account or membership, first set "
             "`deletionPolicy: Retain`."
         ),
         (LLDAP_USER, LLDAP_MEMBERSHIP),

@@ -204,8 +204,8 @@ class Metrics:
         )
         self.undeclared_privileged = families.gauge(
             "lldap_operator_undeclared_privileged_accounts",
-            "Members of built-in groups that no object manages, without the operator's account; "
-            "`access --undeclared` names them.",
+            "Members of built-in groups that have no LldapUser, or that no object has put there, "
+            "without the operator's account; `access --undeclared` names them.",
         )
         info = families.gauge(
             "lldap_operator_build_info", "Always 1; the version of the operator.", ("version",)

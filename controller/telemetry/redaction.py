@@ -10,7 +10,7 @@ from contextvars import ContextVar
 from typing import Final
 from urllib.parse import quote, quote_plus
 
-from lldap.opaque import Version
+from lldap.opaque import KeptKey, Version
 from lldap.passwords import Passwords
 
 REDACTED: Final = "[redacted]"
@@ -119,11 +119,16 @@ class RedactedPasswords(Passwords):
     """A client for lldap's password operations that registers each password for log redaction."""
 
     def set_password(
-        self, username: str, password: bytes, *, registered: Callable[[], None] = lambda: None
+        self,
+        username: str,
+        password: bytes,
+        *,
+        registered: Callable[[], None] = lambda: None,
+        kept: KeptKey | None = None,
     ) -> Version:
         """Set the password in lldap, and keep it out of the logs."""
         register_password(password)
-        return super().set_password(username, password, registered=registered)
+        return super().set_password(username, password, registered=registered, kept=kept)
 
     def has_password(self, username: str, password: bytes) -> bool:
         """Return whether the user can log in with the password, and keep it out of the logs."""

@@ -5,9 +5,9 @@ worker waited for its own login, the next leaver would keep all groups and the p
 logins were done. So a reconcile that cannot log in at once ends instead, and its key is reconciled
 again when its turn has come. One key has the turn at a time.
 
-An lldap from 0.6.4 on needs no login, but its accounts wait in the line too. The requests that
-confirm a lock-out are sent during the turn, because they would otherwise delay the next leaver's
-loss of access.
+An lldap from 0.6.4 on needs no login, but its accounts wait in the line too. The second
+password and the other requests that finish a lock-out are sent during the turn, because they would
+otherwise delay the next leaver's loss of access.
 """
 
 from controller.process.clock import Clock

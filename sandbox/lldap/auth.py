@@ -61,7 +61,14 @@ class Auth:
         self._seal_key = seal_key
 
     def simple_login(self, call: Call) -> Response:
-        """Handle POST /auth/simple/login, which exchanges a username and password for tokens.
+        """Handle POST /auth/simple/login, which exchanges a username and password for tokens."""
+        return self.begin_login(call)()
+
+    def begin_login(self, call: Call) -> Callable[[], Response]:
+        """Verify a login's password, and return a function that issues the login's tokens.
+
+        Like a real lldap, that function does not look at the password again. So the tokens work
+        even if the password was replaced in between.
 
         If the server uses OPAQUE 4.0 and the password was stored with 0.7, a successful login
         stores the password again with 4.0.
@@ -73,14 +80,18 @@ class Auth:
         accepted = self._passwords.simple_login(user_id, password.encode(), record)
         if accepted is None:
             raise DomainError(Kind.AUTHENTICATION, f'for user "{user_id}"')
-        with self._lock:
-            # Store the password in its upgraded OPAQUE format, unless another request has changed
-            # the password while this login was being verified.
-            if accepted is not record and self._store.password(user_id) is record:
-                self._store.set_password(user_id, accepted)
-            refresh_token = self._sessions.refresh_token(user_id)
-            token = self._sessions.token(refresh_token)
-        return Response.of_json(200, {"token": token, "refreshToken": refresh_token})
+
+        def finish() -> Response:
+            with self._lock:
+                # Store the password in its upgraded OPAQUE format, unless another request has
+                # changed the password while this login was being verified.
+                if accepted is not record and self._store.password(user_id) is record:
+                    self._store.set_password(user_id, accepted)
+                refresh_token = self._sessions.refresh_token(user_id)
+                token = self._sessions.token(refresh_token)
+            return Response.of_json(200, {"token": token, "refreshToken": refresh_token})
+
+        return finish
 
     def refresh(self, call: Call) -> Response:
         """Handle GET /auth/refresh, which exchanges a refresh token for a new JWT."""

@@ -60,8 +60,8 @@ _LAST_ADMIN: Final = (
     f"This disables the LAST ADMIN besides the operator. For a way back, see {WAY_BACK}."
 )
 _STILL_VALID: Final = """\
-Still valid: sessions and tokens of applications, and passkeys and SSH keys where the application's
-  filter finds disabled people. See "What stays valid" in the manual."""
+Still valid: sessions and tokens of applications, and passkeys and copies of SSH keys outside lldap
+  where the application's filter finds disabled people. See "What stays valid" in the manual."""
 _VALID_ON_OLDER_LLDAP: Final = (
     "Before lldap 0.6.4, open LDAP connections and logged-in browsers stay valid too."
 )
@@ -134,8 +134,9 @@ class _Disable:
         if reason == Reason.NOT_ADOPTED or (
             reason == Reason.PROTECTED_ACCOUNT and has_account(user)
         ):
-            # Set spec.disabled although the operator cannot act on it yet. `wait` then prints the
-            # advice of the Ready condition, and following that advice locks the account out.
+            # The protection of an account does not keep its own LldapUser from locking it out. For
+            # NotAdopted, `wait` prints the advice of the Ready condition, and following that advice
+            # locks the account out.
             require_active(user)
         else:
             require_account(user, "disabled")

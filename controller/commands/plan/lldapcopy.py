@@ -26,7 +26,7 @@ from lldap import (
     User,
 )
 from lldap.names import email_key, group_key, user_key
-from lldap.opaque import Version
+from lldap.opaque import KeptKey, Version
 from lldap.operations import Values
 from lldap.passwords import Passwords
 from lldap.snapshot import Snapshot
@@ -216,7 +216,12 @@ class PasswordsCopy(Passwords):
         return user.uuid in self._passwords
 
     def set_password(
-        self, username: str, password: bytes, *, registered: Callable[[], None] = lambda: None
+        self,
+        username: str,
+        password: bytes,
+        *,
+        registered: Callable[[], None] = lambda: None,
+        kept: KeptKey | None = None,  # noqa: ARG002 - the simulation derives no key
     ) -> Version:
         """Store the password in memory, and update the account's modification dates."""
         self._passwords[self._lldap.user(username).uuid] = password
@@ -251,11 +256,6 @@ class PasswordsCopy(Passwords):
 
         A plan does not ask lldap again, because lldap would store a new token for each request.
         """
-        return self.last_known_to_need_logout
-
-    @property
-    def last_known_to_need_logout(self) -> bool:
-        """Whether the real lldap left sessions open when the command logged in."""
         return self._real.last_known_to_need_logout
 
     def end_sessions(self, user_id: str, password: bytes) -> bool:

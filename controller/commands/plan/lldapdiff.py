@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterable, Iterator
 from typing import TypeVar
 
 from controller.access.grants import Source, parse_record, stored_values
+from controller.access.lockout import describe_key_switch, keys_to_switch
 from controller.access.specs import has_disabled_address
 from controller.api.names import OPERATOR_ATTRIBUTES
 from controller.api.user import USER_MODEL_FIELDS
@@ -24,6 +25,7 @@ from lldap.names import READ_ONLY_ATTRIBUTES
 from lldap.snapshot import Snapshot
 
 ADOPT = "adopt"
+DISABLE = "disable"
 HELD = "held until you confirm"
 
 _E = TypeVar("_E", User, Group)
@@ -114,7 +116,7 @@ def _user_entry(old: User | None, new: User, *, sets_password: bool) -> PlannedC
     if entry.action is PlannedAction.CREATE and not disabled:
         entry.fields.append(FieldChange("email", None, new.email))
     if disabled != was_disabled:
-        entry.steps.append("disable" if disabled else "enable")
+        entry.steps.append(DISABLE if disabled else "enable")
     if sets_password and not disabled:
         entry.steps.append("set the password")
     elif old and has_disabled_address(old) and _has_lost_password(new):
@@ -155,6 +157,8 @@ def _owner_steps(old: _E, new: _E) -> list[str]:
 def _attribute_steps(old: _E, new: _E, target: Target) -> Iterator[str]:
     """Yield a "set attribute" or "remove attribute" step for each changed attribute.
 
+    Attributes in which only SSH keys are switched off or on get a step that says so instead.
+
     Read-only attributes and the operator's own attributes are left out. The values are not shown,
     because a value may be an image or a password hash.
     """
@@ -162,9 +166,14 @@ def _attribute_steps(old: _E, new: _E, target: Target) -> Iterator[str]:
         *OPERATOR_ATTRIBUTES,
         *READ_ONLY_ATTRIBUTES[target],
     }
-    for name in sorted(names):
-        if old.attributes.get(name) != new.attributes.get(name):
-            yield f"{'set' if name in new.attributes else 'remove'} attribute {name}"
+    changed = {name for name in names if old.attributes.get(name) != new.attributes.get(name)}
+    for off in (True, False):
+        switched = keys_to_switch(old.attributes, off=off)
+        if only_keys := {name for name in switched if switched[name] == new.attributes.get(name)}:
+            changed -= only_keys
+            yield describe_key_switch(only_keys, off=off)
+    for name in sorted(changed):
+        yield f"{'set' if name in new.attributes else 'remove'} attribute {name}"
 
 
 def _groups_of(snapshot: Snapshot, user: User | None) -> dict[int, GroupChange]:

@@ -1,22 +1,42 @@
-"""Adds two easily missed consequences to a plan: losing the last admin, and deleting a Secret."""
+"""Adds easily missed consequences to a plan: losing a password, the last admin or a Secret."""
 
 from collections.abc import Iterable, Iterator
 
 from controller.access.specs import group_name_of, has_disabled_address, user_id_of
-from controller.api import LLDAP_MEMBERSHIP, LLDAP_USER
+from controller.api import LLDAP_MEMBERSHIP, LLDAP_USER, PasswordPolicy
 from controller.api.names import PasswordState
 from controller.api.passwordsecret import password_secret_ref
 from controller.commands.plan.clustercopy import SECRET
+from controller.commands.plan.lldapdiff import DISABLE
 from controller.commands.plan.result import PlannedAction, PlannedChange
 from controller.commands.plan.staging import Staging
 from controller.harness import Object, Resource
-from controller.login.record import GENERATING, policy_of
+from controller.login.record import GENERATING, is_without_password, policy_of
 from controller.login.status import PasswordStatus
 from controller.ownership.entries import lldap_name_of, name_of
 from controller.ownership.recyclestate import recycle_state
 from controller.ownership.status import OwnershipStatus
 from lldap.names import LLDAP_ADMIN, group_key
 from lldap.snapshot import Snapshot
+
+PASSWORD_LOST = "its password is destroyed, and enabling does not bring it back"  # noqa: S105
+
+
+def mark_lost_passwords(changes: list[PlannedChange], staging: Staging, before: Snapshot) -> None:
+    """Say which lock-outs destroy a password that enabling the account would not bring back.
+
+    Only the policy Manage brings a password back, because it sets the password from a Secret.
+    """
+    objects = map(Resource, staging.cluster.objects[LLDAP_USER.kind].values())
+    managed = {
+        lldap_name_of(each)
+        for each in objects
+        if policy_of(each) == PasswordPolicy.MANAGE and OwnershipStatus(each.recorded).uuid
+    }
+    for entry in changes:
+        user = before.users.get(entry.name) if DISABLE in entry.steps else None
+        if user and not (user.id in managed or is_without_password(user)):
+            entry.steps.insert(entry.steps.index(DISABLE) + 1, PASSWORD_LOST)
 
 
 def mark_last_admins(

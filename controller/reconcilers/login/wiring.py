@@ -7,6 +7,7 @@ from controller.reconcilers.common.dependencies import SharedDependencies
 from controller.reconcilers.login.firstpassword import FirstPasswords
 from controller.reconcilers.login.firstsecret import FirstSecrets
 from controller.reconcilers.login.generatedsecrets import GeneratedSecrets
+from controller.reconcilers.login.keyswitch import KeySwitch
 from controller.reconcilers.login.lockout import LockOuts
 from controller.reconcilers.login.logins import Logins
 from controller.reconcilers.login.managedpassword import ManagedPasswords
@@ -39,6 +40,7 @@ def build_logins(
         observer=observer,
         raise_if_changed=raise_if_changed,
         sessions=sessions,
+        keys=KeySwitch(directory=directory, events=events),
         generated=generated,
         status=deps.status,
         clock=deps.clock,

@@ -63,7 +63,7 @@ class InvalidSpecs:
             is_ours = ctx.cache_view.ownership.is_ours(resource, ctx.observed_user)
             if not is_ours or not (changes := self.logins.plan_lock_out(ctx)):
                 return
-            if (waiting := self.logins.apply_lock(ctx, changes)) and waiting.requeue_after:
+            if (waiting := self.logins.apply_lock_out(ctx, changes)) and waiting.requeue_after:
                 self.queues.set_timer(resource, waiting.requeue_after)
         state = password_state(self.logins.observer.facts(ctx))
         PasswordStatus(resource.status).state = state.value
