@@ -1,11 +1,13 @@
 """Tests that a lock-out waits neither for other people's logins nor for their time-outs.
 
-Only an lldap before 0.6.4 needs these logins. tests/controller/test_lldap_versions.py has the order
-on a later lldap.
+Each lock-out ends with a turn, in which the operator logs in to an lldap before 0.6.4, and
+otherwise sets the password again. Only the tests of those logins use the older lldap alone.
 """
 
 from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
+from functools import partial
+from itertools import pairwise
 
 import pytest
 
@@ -15,11 +17,11 @@ from lldap.classify import LOGIN
 from sandbox.lldap import faults
 from sandbox.lldap.exchange import Response
 from tests.support.accounts import (
+    REGISTER_START,
     account,
     calls_of,
     imitate_0_6_2,
     only,
-    registrations,
 )
 from tests.support.bed import Bed
 from tests.support.commandline import run_on
@@ -33,7 +35,6 @@ from tests.support.leavers import (
     disable,
     logged_in,
     logins,
-    order,
     people,
     stop_before_logins,
 )
@@ -41,12 +42,40 @@ from tests.support.leavers import (
 USER = "LldapUser"
 REMOVE = "removeUserFromGroup"
 SET_PASSWORD = "/auth/opaque/register/finish"
+TURN = "/auth/refresh"
 DISABLED = ("True", "Disabled")
 WAITING = ("False", "Progressing")
 
 
 def older_bed(**options):
     return Bed(is_before_0_6_4=True, **options)
+
+
+@pytest.fixture(params=[False, True], ids=["0.6.4", "older"])
+def new_bed(request):
+    return partial(Bed, is_before_0_6_4=request.param)
+
+
+def last_step(bed):
+    """Return the request that a lock-out sends only during its turn, and that a proxy may limit."""
+    return LOGIN if bed.lldap.is_before_0_6_4 else TURN
+
+
+def turns(bed):
+    """Return the users whose sessions the operator has set out to end, in that order."""
+    if bed.lldap.is_before_0_6_4:
+        return logins(bed)
+    calls = [e.call for e in bed.lldap.log if e.call.operation in {TURN, REGISTER_START}]
+    asked = (call for before, call in pairwise(calls) if before.operation == TURN)
+    return [call.body().text_of("username") for call in asked if call.operation == REGISTER_START]
+
+
+def steps(bed, *operations):
+    """Return these requests in their order, with one TURN in place of each turn's own requests."""
+    sent = " ".join(each for each in bed.operations() if each in {*operations, TURN, SET_PASSWORD})
+    if not bed.lldap.is_before_0_6_4:
+        sent = sent.replace(f"{TURN} {SET_PASSWORD}", TURN)
+    return [each for each in sent.split() if each in operations]
 
 
 def expire(bed, names):
@@ -81,20 +110,20 @@ BIN = {"recycle_bin_seconds": 3600, "deletion_delay_seconds": 20}
     ],
 )
 def test_all_leavers_lose_groups_and_passwords_before_the_first_login(
-    leave, settings, whole_seconds
+    new_bed, leave, settings, whole_seconds
 ):
-    bed = older_bed(whole_seconds=whole_seconds, **settings)
+    bed = new_bed(whole_seconds=whole_seconds, **settings)
     names = people(bed, 5)
     sessions = logged_in(bed, names)
     leave(bed, names)
     deliver_events(bed)
     bed.run(40)
-    assert order(bed, REMOVE, SET_PASSWORD, LOGIN) == [REMOVE, SET_PASSWORD] * 5 + [LOGIN] * 5
+    assert steps(bed, REMOVE, SET_PASSWORD, TURN) == [REMOVE, SET_PASSWORD] * 5 + [TURN] * 5
     assert {each.rights() for each in sessions} == {"none"}
 
 
-def test_single_leaver_is_locked_out_in_one_reconcile_beside_new_people():
-    bed = older_bed()
+def test_single_leaver_is_locked_out_in_one_reconcile_beside_new_people(new_bed):
+    bed = new_bed()
     names = people(bed, 1)
     for number in range(5):
         bed.user(f"new-{number}")
@@ -128,11 +157,11 @@ def test_workers_take_access_away_while_another_persons_login_waits_for_a_rate_l
     assert {bed.ready(USER, name) for name in (*batch, leaver)} == {DISABLED}
 
 
-def test_waiting_lldap_user_says_that_its_sessions_are_open_and_is_not_retried():
-    bed = older_bed()
+def test_waiting_lldap_user_says_that_its_sessions_are_open_and_is_not_retried(new_bed):
+    bed = new_bed()
     names = people(bed, 3)
     stop_before_logins(bed, names)
-    assert "its sessions in lldap have ended, waits for its turn" in bed.message(USER, names[0])
+    assert "SSH keys there, waits for its turn" in bed.message(USER, names[0])
     assert "Not applied" not in bed.message(USER, names[0])
     assert bed.operator.queues[USER].next_due() is None
 
@@ -163,8 +192,8 @@ def test_new_operator_ends_the_sessions_that_were_waiting():
     assert {bed.ready(USER, name) for name in names} == {DISABLED}
 
 
-def test_sessions_end_although_further_leavers_keep_arriving():
-    bed = older_bed()
+def test_sessions_end_although_further_leavers_keep_arriving(new_bed):
+    bed = new_bed()
     names = people(bed, 8)
     stop_before_logins(bed, names[:2])
     bed.clear_logs()
@@ -173,7 +202,7 @@ def test_sessions_end_although_further_leavers_keep_arriving():
         deliver_events(bed)
         bed.operator.pool.try_step()
         bed.clock.advance(PATIENCE_SECONDS / 2)
-    assert logins(bed) == names[:2]
+    assert turns(bed) == names[:2]
 
 
 @pytest.mark.parametrize("lldap", ["SQLite", "MariaDB", "0.6.2"])
@@ -197,8 +226,8 @@ def test_leaver_gains_nothing_from_a_change_while_the_logout_waits(change, lldap
 @pytest.mark.parametrize(
     "settings", [{}, BIN | {"deletion_delay_seconds": 0}], ids=["enabled", "restored"]
 )
-def test_account_that_comes_back_while_its_logout_waits_is_logged_out_at_once(settings):
-    bed = older_bed(**settings)
+def test_account_that_comes_back_while_its_logout_waits_is_logged_out_at_once(new_bed, settings):
+    bed = new_bed(**settings)
     (name,) = names = people(bed, 1)
     (session,) = logged_in(bed, names)
     with another_lock_out_running(bed):
@@ -226,8 +255,10 @@ def test_reconcile_at_ends_a_new_session_after_a_wait_although_lldap_has_no_pass
 
 @pytest.mark.parametrize("whole_seconds", [False, True], ids=["SQLite", "MariaDB"])
 @pytest.mark.parametrize("is_held", [False, True])
-def test_deleted_accounts_yield_to_a_disabled_person_but_not_to_a_removal(is_held, whole_seconds):
-    bed = older_bed(**BIN, mass_deletion_threshold=2 * is_held, whole_seconds=whole_seconds)
+def test_deleted_accounts_yield_to_a_disabled_person_but_not_to_a_removal(
+    new_bed, is_held, whole_seconds
+):
+    bed = new_bed(**BIN, mass_deletion_threshold=2 * is_held, whole_seconds=whole_seconds)
     *batch, leaver, mover = names = people(bed, 7)
     sessions = logged_in(bed, names)
     delete(bed, batch)
@@ -244,13 +275,13 @@ def test_deleted_accounts_yield_to_a_disabled_person_but_not_to_a_removal(is_hel
     stop_before_logins(bed, [leaver])
     assert Directory(bed).members("staff") == {*batch[1:], mover}
     bed.run(10)
-    assert order(bed, REMOVE, SET_PASSWORD)[:13] == [REMOVE, SET_PASSWORD] * 6 + [REMOVE]
-    assert [name for name in logins(bed) if name in names] == [leaver, *batch]
+    assert steps(bed, REMOVE, SET_PASSWORD)[:13] == [REMOVE, SET_PASSWORD] * 6 + [REMOVE]
+    assert [name for name in turns(bed) if name in names] == [leaver, *batch]
     assert {each.rights() for each in sessions[:-1]} == {"none"}
 
 
-def test_deleted_admin_does_not_yield_to_later_leavers():
-    bed = older_bed(**BIN)
+def test_deleted_admin_does_not_yield_to_later_leavers(new_bed):
+    bed = new_bed(**BIN)
     bed.home = "lldap-system"
     admin, *others = people(bed, 4)
     Directory(bed).add(admin, "lldap_admin")
@@ -260,7 +291,7 @@ def test_deleted_admin_does_not_yield_to_later_leavers():
     bed.clock.advance(BIN["deletion_delay_seconds"])
     stop_before_logins(bed, others[:1])
     stop_before_logins(bed, others[1:])
-    assert (logins(bed), session.rights()) == ([admin], "none")
+    assert (turns(bed), session.rights()) == ([admin], "none")
 
 
 def test_deleted_accounts_still_yield_after_their_logins_have_failed():
@@ -297,8 +328,8 @@ def test_precautions_for_the_recycle_bin_yield_to_a_new_leaver():
     assert logins(bed) == [leaver, *earlier]
 
 
-def test_reset_that_comes_with_a_new_group_does_not_wait():
-    bed = older_bed()
+def test_reset_that_comes_with_a_new_group_does_not_wait(new_bed):
+    bed = new_bed()
     bed.group("vpn")
     bed.user("ann", passwordPolicy="GenerateOnce")
     bed.run(2)
@@ -311,19 +342,19 @@ def test_reset_that_comes_with_a_new_group_does_not_wait():
 
 
 @pytest.mark.parametrize("response", [Response(504), Response(429, [("retry-after", "900")])])
-def test_new_leaver_waits_for_one_pause_although_each_login_begins_another(response):
-    bed = older_bed()
+def test_new_leaver_waits_for_one_pause_although_each_login_begins_another(new_bed, response):
+    bed = new_bed()
     *batch, leaver = people(bed, 6)
     bed.run(10)
-    bed.lldap.hooks.append(only(LOGIN, faults.answer(response)))
+    bed.lldap.hooks.append(only(last_step(bed), faults.answer(response)))
     stop_before_logins(bed, batch)
     bed.settle()
     disable(bed, [leaver])
     bed.until(lambda: not Directory(bed).members("staff"), 32)
 
 
-def test_person_who_is_disabled_during_the_objects_back_off_waits_only_for_the_pause():
-    bed = older_bed()
+def test_person_who_is_disabled_during_the_objects_back_off_waits_only_for_the_pause(new_bed):
+    bed = new_bed()
     bed.user("ann")
     bed.run(2)
     logged_in(bed, ["ann"])
@@ -334,8 +365,8 @@ def test_person_who_is_disabled_during_the_objects_back_off_waits_only_for_the_p
     bed.until(lambda: bed.ready(USER, "ann") == DISABLED, 10)
 
 
-def test_logouts_keep_their_places_and_passwords_during_an_outage():
-    bed = older_bed()
+def test_logouts_keep_their_places_and_passwords_during_an_outage(new_bed):
+    bed = new_bed()
     *batch, leaver = people(bed, 4)
     bed.run(6)
     stop_before_logins(bed, batch)
@@ -347,12 +378,12 @@ def test_logouts_keep_their_places_and_passwords_during_an_outage():
     bed.lldap.hooks.clear()
     bed.clear_logs()
     bed.run(10)
-    assert registrations(bed) == 1
+    assert steps(bed, SET_PASSWORD) == [SET_PASSWORD]
     assert {bed.ready(USER, name) for name in (*batch, leaver)} == {DISABLED}
 
 
-def test_leavers_who_waited_for_the_end_of_an_outage_still_go_before_logins_and_new_people():
-    bed = older_bed()
+def test_leavers_who_waited_for_the_end_of_an_outage_still_go_before_logins_and_new_people(new_bed):
+    bed = new_bed()
     names = people(bed, 3)
     bed.lldap.hooks.append(faults.refuse)
     bed.user("new")
@@ -362,8 +393,8 @@ def test_leavers_who_waited_for_the_end_of_an_outage_still_go_before_logins_and_
     bed.until(lambda: bed.operator.gate.is_open)
     bed.clear_logs()
     bed.run(2)
-    expected = [SET_PASSWORD] * 3 + [LOGIN] * 3 + ["createUser"]
-    assert order(bed, SET_PASSWORD, LOGIN, "createUser") == expected
+    expected = [SET_PASSWORD] * 3 + [TURN] * 3 + ["createUser"]
+    assert steps(bed, SET_PASSWORD, TURN, "createUser") == expected
 
 
 def test_precautions_of_a_resync_leave_the_status_alone_and_yield_to_a_leaver():
@@ -384,8 +415,8 @@ def test_precautions_of_a_resync_leave_the_status_alone_and_yield_to_a_leaver():
     assert logins(bed) == [leaver, *earlier]
 
 
-def test_password_reset_does_not_wait_in_the_line_of_logouts():
-    bed = older_bed()
+def test_password_reset_does_not_wait_in_the_line_of_logouts(new_bed):
+    bed = new_bed()
     names = people(bed, 2)
     bed.secret("pw", "the first password")
     bed.user("ann", passwordPolicy="InitialOnly", passwordSecretRef={"name": "pw"})
@@ -395,7 +426,7 @@ def test_password_reset_does_not_wait_in_the_line_of_logouts():
         disable(bed, names)
         bed.annotate(USER, "ann", RESET_PASSWORD_ANNOTATION, "now")
         bed.settle()
-        assert logins(bed) == ["ann"]
+        assert turns(bed) == ["ann"]
         assert (session.rights(), bed.login("ann", OWN)) == ("none", 401)
         assert bed.login("ann", "the first password") == 200
 
@@ -421,8 +452,8 @@ def test_deletion_of_a_disabled_person_finishes_the_waiting_logout(settings, lld
     assert {each.rights() for each in sessions} == {"none"}
 
 
-def test_lock_out_is_not_lost_if_the_pause_ends_while_its_status_is_written():
-    bed = older_bed()
+def test_lock_out_is_not_lost_if_the_pause_ends_while_its_status_is_written(new_bed):
+    bed = new_bed()
     bed.user("ann")
     bed.run(2)
     logged_in(bed, ["ann"])
@@ -447,8 +478,10 @@ def test_lock_out_is_not_lost_if_the_pause_ends_while_its_status_is_written():
 
 
 @pytest.mark.parametrize("restarts", [False, True])
-def test_deletion_of_an_lldap_user_goes_before_new_people_but_not_before_a_lock_out(restarts):
-    bed = older_bed(recycle_bin_seconds=0)
+def test_deletion_of_an_lldap_user_goes_before_new_people_but_not_before_a_lock_out(
+    new_bed, restarts
+):
+    bed = new_bed(recycle_bin_seconds=0)
     deleted, leaver = people(bed, 2)
     for number in range(3):
         bed.user(f"new-{number}")
@@ -461,12 +494,14 @@ def test_deletion_of_an_lldap_user_goes_before_new_people_but_not_before_a_lock_
     bed.clear_logs()
     bed.run(2)
     expected = [SET_PASSWORD, "deleteUser", *["createUser"] * 3]
-    assert order(bed, SET_PASSWORD, "deleteUser", "createUser") == expected
+    assert steps(bed, SET_PASSWORD, "deleteUser", "createUser") == expected
 
 
 @pytest.mark.parametrize("status", [None, 504], ids=["time-out", "HTTP 504"])
-def test_object_whose_read_always_times_out_backs_off_and_delays_a_leaver_by_one_pause(status):
-    bed = older_bed()
+def test_object_whose_read_always_times_out_backs_off_and_delays_a_leaver_by_one_pause(
+    new_bed, status
+):
+    bed = new_bed()
     *leavers, slow, slower = people(bed, 8)
     with_photo = [slow, slower]
     attempts = []
@@ -495,8 +530,8 @@ def test_object_whose_read_always_times_out_backs_off_and_delays_a_leaver_by_one
     assert bed.ready(USER, slow) == ("True", "Verified")
 
 
-def test_lock_out_is_not_repeated_while_the_status_cannot_be_written():
-    bed = older_bed()
+def test_lock_out_is_not_repeated_while_the_status_cannot_be_written(new_bed):
+    bed = new_bed()
     names = people(bed, 1)
     expire(bed, names)
     bed.run(2)
@@ -504,7 +539,7 @@ def test_lock_out_is_not_repeated_while_the_status_cannot_be_written():
     bed.api_transport.before = lambda call: failure if "/status" in call.path else None
     bed.clear_logs()
     bed.run(60)
-    assert logins(bed) == names
+    assert turns(bed) == names
     bed.api_transport.before = lambda _: None
     bed.until(lambda: bed.ready(USER, names[0]) == ("True", "Expired"), 120)
-    assert logins(bed) == names
+    assert turns(bed) == names
