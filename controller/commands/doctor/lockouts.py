@@ -7,7 +7,12 @@ locked out by now.
 
 import datetime
 
-from controller.access.lockout import is_being_locked_out, is_locked_out, reports_lock_out
+from controller.access.lockout import (
+    is_being_locked_out,
+    is_locked_out,
+    keys_to_switch,
+    reports_lock_out,
+)
 from controller.api import LLDAP_USER, webui
 from controller.api.reasons import Reason
 from controller.commands.doctor.conditions import trouble_of
@@ -30,6 +35,10 @@ _FIND_CAUSE = (
     f"{webui.open_entry('Users', 'the account')}, click the red X beside each group, change its "
     'Mail and click "Save changes", and then click "Modify password"'
 )
+_REMOVE_KEYS = (
+    "fix the other findings first. If this one stays for a minute, "
+    f'{webui.open_entry("Users", "the account")}, remove its keys, and click "Save changes"'
+)
 _WAIT = (
     "wait, and run doctor again. The operator confirms these lock-outs one after another, which "
     "can take a slow lldap a few seconds each, and a restart would begin them again. If the "
@@ -39,7 +48,7 @@ _BEING_DISABLED = f"{Reason.PROGRESSING}: .* is being disabled"
 
 
 def check_lock_outs(site: Inventory, findings: DoctorFindings) -> None:
-    """Report each account that should be locked out, but is not, or is still in a group.
+    """Report each account that should be locked out, but still has a login, group or key.
 
     This covers disabled and expired accounts, and accounts in this operator's recycle bin whose
     lock-out is due or has begun.
@@ -47,7 +56,8 @@ def check_lock_outs(site: Inventory, findings: DoctorFindings) -> None:
     members = {member for group in site.directory.groups for member in group.members}
     names: dict[tuple[str, str], list[str]] = {}
     for user in sorted(site.directory.users, key=lambda each: each.id):
-        if is_locked_out(user) and user.id not in members:
+        has_keys = bool(keys_to_switch(user.attributes, off=True))
+        if is_locked_out(user) and user.id not in members and not has_keys:
             continue
         state = recycle_state(user)
         owner = _object_of(site, user)
@@ -73,6 +83,8 @@ def _describe_access(user: User, owner: Resource | None, *, is_member: bool) -> 
         return "can still log in", _FIND_CAUSE
     if is_member:
         return "are still in a group", _FIND_CAUSE
+    if is_locked_out(user):
+        return "still have a working SSH key in lldap", _REMOVE_KEYS
     # The objects are read after lldap, so an LldapUser may already report the end of its lock-out.
     is_progressing = owner is not None and trouble_of(owner).get("reason") == Reason.PROGRESSING
     if owner and not (is_progressing or reports_lock_out(owner)):

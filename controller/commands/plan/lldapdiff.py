@@ -5,7 +5,7 @@ The operator's own attributes are not listed by name. Some of their changes appe
 """
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Container, Iterable, Iterator
 from typing import TypeVar
 
 from controller.access.grants import Source, parse_record, stored_values
@@ -18,7 +18,7 @@ from controller.commands.terminal.text import duration
 from controller.configuration.settings import Settings
 from controller.login.record import Stage, read_record
 from controller.ownership.losses import describe_loss
-from controller.ownership.ownerattribute import OwnerAttribute, parse_owner
+from controller.ownership.ownerattribute import OwnerAttribute, owner_uid, parse_owner
 from controller.ownership.recyclestate import recycle_state
 from lldap import Group, Target, User
 from lldap.names import READ_ONLY_ATTRIBUTES
@@ -32,11 +32,16 @@ _E = TypeVar("_E", User, Group)
 
 
 def diff_lldap(
-    before: Snapshot, after: Snapshot, sets_password: Callable[[User], bool], settings: Settings
+    before: Snapshot,
+    after: Snapshot,
+    sets_password: Callable[[User], bool],
+    settings: Settings,
+    recycled: Container[str],
 ) -> Iterator[PlannedChange]:
     """Yield plan entries for the users and groups, and for the created or deleted attributes.
 
     The entry of an unchanged user or group is empty. The operator's own attributes get no entry.
+    `recycled` has the uids of the objects whose account or group went to the recycle bin.
     """
     members = Counter(key for each in before.group_ids_by_user.values() for key in each)
     for old, new in _pairs(before.users.values(), after.users.values()):
@@ -45,16 +50,18 @@ def diff_lldap(
             _add_groups(entry, _groups_of(before, old), _groups_of(after, new))
             yield entry
         elif old is not None:
-            yield _removal("user", old, new, 0, settings)
+            yield _removal(old, new, 0, settings, recycled)
     for was, now in _pairs(before.groups.values(), after.groups.values()):
         if now is not None and not recycle_state(now):
             yield _group_entry(was, now)
         elif was is not None:
-            yield _removal("group", was, now, members[was.id], settings)
+            yield _removal(was, now, members[was.id], settings, recycled)
     yield from _diff_schemas(before, after)
 
 
-def _removal(word: str, old: _E, new: _E | None, members: int, settings: Settings) -> PlannedChange:
+def _removal(
+    old: _E, new: _E | None, members: int, settings: Settings, recycled: Container[str]
+) -> PlannedChange:
     """Return the plan entry for a user or group that ends up deleted or in the recycle bin."""
     state = recycle_state(old)
     name = state.name if state else old.id if isinstance(old, User) else old.display_name
@@ -62,13 +69,19 @@ def _removal(word: str, old: _E, new: _E | None, members: int, settings: Setting
         steps = [f"delete the {'account' if isinstance(old, User) else 'group'}"]
     else:
         steps = [] if state else ["move to the recycle bin"]
+    # The simulation has no delays, so an entry that stays only briefly has already left the bin.
+    is_brief = new is None and owner_uid(old.attributes) in recycled
+    if is_brief:
+        steps = [f"move to the recycle bin, and then {steps[0]}"]
     if new and (now := recycle_state(new)) and now.held and not (state and state.held):
         steps += [HELD, describe_loss(old, members, "then")]
     elif not state:
         delay = settings.delay_seconds(in_bin=new is not None)
+        delay += settings.shortest_mass_delay_seconds if is_brief else 0
         steps.append(
             describe_loss(old, members, f"after {duration(delay)}" if delay else "at once")
         )
+    word = "user" if isinstance(old, User) else "group"
     return PlannedChange(word, name, PlannedAction.DELETE, steps=steps)
 
 

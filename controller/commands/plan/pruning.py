@@ -11,8 +11,8 @@ from typing import Final
 
 from controller.access.generated import is_generated
 from controller.api import BUILT_IN_ANNOTATION, LLDAP_MEMBERSHIP
+from controller.api.names import FLUX_LABEL
 from controller.commands.appliers.managers import (
-    FLUX,
     TOOL_LABELS,
     application_of,
     find_appliers,
@@ -116,7 +116,7 @@ class Pruning:
         `unapplied` says why the GitOps tool may skip the file, for example because no kustomization
         includes it.
         """
-        counts = not unapplied.only_with_flux or f"{FLUX}/name" in _labels(live.raw)
+        counts = not unapplied.only_with_flux or FLUX_LABEL in _labels(live.raw)
         if counts and self._is_candidate(live) and is_from_a_manifest(live):
             self.possible[f"{live.kind} {live.key}"] = (
                 f"it is in {file}, but {unapplied.why}. To be sure, plan only what your tool builds"

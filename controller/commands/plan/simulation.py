@@ -48,13 +48,17 @@ class UnsettledError(Exception):
 class _Warnings(EventRecorder):
     """An event recorder that collects Warning events for the plan instead of sending them.
 
-    It ignores the events for failed reconciles, because the plan lists those objects as blocked.
+    It ignores the events for failed reconciles, because the plan lists those objects as blocked. It
+    also notes the uid of each object whose account or group goes to the recycle bin.
     """
 
     def __init__(self) -> None:
         self.notes: set[str] = set()
+        self.recycled: set[str] = set()
 
-    def record(self, _resource: Resource, kind: EventType, reason: str, note: str) -> None:
+    def record(self, resource: Resource, kind: EventType, reason: str, note: str) -> None:
+        if reason == EventReason.RECYCLED:
+            self.recycled.add(resource.uid)
         if kind == "Warning" and reason in _TOLD:
             # The event's text describes something that has already happened. Add a prefix to make
             # clear that this is only a prediction.
@@ -76,6 +80,7 @@ class Simulation:
         self.lldap = LldapCopy(sources.session, directory, clock)
         self.passwords = PasswordsCopy(sources.passwords, self.lldap)
         self.warnings = events.notes
+        self.recycled = events.recycled
         self._cluster = cluster
         self._clock = clock
         # Turn off the deletion delays and the rate limit for deletions, because they affect only

@@ -58,13 +58,15 @@ class RestoreCandidates:
         """Return whether the object must be ignored when looking for one that restores the entry.
 
         An LldapUser with another e-mail address seems to be for another person. Such an object
-        delays the account's final deletion, but not its lock-out.
+        delays the account's final deletion, but not its lock-out. It delays nothing for a brief
+        entry, whose deletion was meant to be final.
         """
         ownership = self.ownership
         if not ownership.may_restore(resource, entry, state):
             return True
         is_own = ownership.has_signed_status(resource, entry.uuid)
-        return not (for_deletion or is_own) and is_other_person(resource, entry)
+        is_awaited = for_deletion and not state.is_brief(self.settings)
+        return not (is_awaited or is_own) and is_other_person(resource, entry)
 
     def has_live(self, entry: Entry, state: RecycleState, overdue_seconds: float) -> bool:
         """Return whether the API server has an object that may restore the entry.
@@ -85,8 +87,10 @@ class RestoreCandidates:
         except StatusError as error:
             # Deleting a namespace also deletes the operator's RoleBinding there. The resulting
             # Forbidden error must not prevent the lock-out. It only blocks the final deletion, and
-            # only while the operator is configured to watch that namespace.
-            must_know = state.is_locked_out and self.settings.watches(namespace)
+            # only while the operator is configured to watch that namespace. It never blocks a brief
+            # entry, whose deletion was meant to be final.
+            is_kept = self.settings.watches(namespace) and not state.is_brief(self.settings)
+            must_know = state.is_locked_out and is_kept
             if error.kind is not StatusKind.FORBIDDEN or must_know:
                 raise
             return False

@@ -1,8 +1,8 @@
 """Runs `make gitops-test`, which tests the GitOps guide with real Argo CD, Flux and lldap.
 
-Each argument is the name of a case in cases.py, edits.py or pruning.py, which then runs with Argo
-CD, or `flux` for all that runs with Flux. Flux is tested only if KUSTOMIZE_CONTROLLER is the path
-of its kustomize-controller.
+Each argument is the name of a case in cases.py, edits.py, moves.py or pruning.py, which then runs
+with Argo CD, or `flux` for all that runs with Flux. Flux is tested only if KUSTOMIZE_CONTROLLER is
+the path of its kustomize-controller.
 
 Each tool gets its own API server, on which an admin first follows docs/start.md. No Pods run there,
 so the operator is a local process that uses the chart's settings and service account.
@@ -28,7 +28,7 @@ from hack.tools import gomodules
 from hack.tools.argocd import VERSION
 from hack.tools.lldapserver import VERSION as LLDAP
 from sandbox.controlplane import ASSETS_VARIABLE
-from tests.e2e.gitops import argocd, edits, flux, pruning
+from tests.e2e.gitops import argocd, edits, flux, moves, pruning
 from tests.e2e.gitops.argocd import Application
 from tests.e2e.gitops.cases import CASES, DELAY_SECONDS
 from tests.e2e.gitops.repository import SECONDS
@@ -43,7 +43,7 @@ from tests.support.network import remove_proxy_variables
 
 NAME = "lldap-operator"
 LOGS = ROOT / "build" / "gitops-test"
-WITH_DEFAULTS = (*pruning.CASES, *edits.CASES)
+WITH_DEFAULTS = (*moves.CASES, *pruning.CASES, *edits.CASES)
 ONE_ADMIN = yaml.safe_load((DEPLOY / "chart/setups/one-admin.yaml").read_text())["settings"]
 
 
@@ -149,7 +149,7 @@ def play_in_parallel(site, cases, prefix=""):
     def play(case):
         folder = site.folder / case.__name__.replace("_", "-")
         with site.cluster.api() as api, closing(RealLldap(site.url, SystemClock())) as lldap:
-            return case(Team(site.new_app(api, folder), lldap, site.kubeconfig))
+            return case(Team(partial(site.new_app, api), folder, lldap, site.kubeconfig))
 
     with ThreadPoolExecutor(max_workers=4) as pool:
         return list(pool.map(lambda case: row(prefix + case.__name__, partial(play, case)), cases))

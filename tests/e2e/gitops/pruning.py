@@ -1,7 +1,6 @@
 """Scenarios that check what a prune by Argo CD or Flux does under the operator's default settings.
 
-By default, only a mass deletion goes to the recycle bin. So a wrong path must lose nothing, a
-leaver must really be gone, and a rename must keep the account whichever half of it comes first.
+A wrong path must lose nothing, and a rename must keep the account whichever half of it comes first.
 Each case takes a `Team`, and returns a summary for the table of results.
 """
 
@@ -15,7 +14,7 @@ PEOPLE = ("alice", "bob", "carl", "dora")
 STRANGERS = ("sam", "sue", "stan", "sara", "seth", "sia")
 
 
-def _start(team):
+def start_with_people(team):
     """Sync four people and two groups, add two memberships in lldap, and return the uuids."""
     team.add_group("testers")
     for name in PEOPLE[2:]:
@@ -29,14 +28,14 @@ def _start(team):
     return team.uuids()
 
 
-def _recycled(team):
+def in_bin(team):
     """Return the names of the team's accounts and groups that are in the recycle bin."""
     prefix = team.full("")
     return {name.removeprefix(prefix) for name in recycled_names(team.by_hand, prefix)}
 
 
-def _assert_all_is_as_before(team, uuids, recycled=()):
-    wait(lambda: _recycled(team), set(recycled))
+def assert_all_is_as_before(team, uuids, recycled=()):
+    wait(lambda: in_bin(team), set(recycled))
     team.assert_nothing_lost(uuids)
     assert team.groups("bob") == {"developers", "club"}
     assert team.groups("carl") == team.groups("guest") == {"testers"}
@@ -61,10 +60,10 @@ def _sync_renamed_users(team):
 
 
 def rename_one_person(team):
-    uuids = _start(team)
+    uuids = start_with_people(team)
     team.edit("users/bob", {"name": "robert"})
     order = _sync_renamed_users(team)
-    _assert_all_is_as_before(team, uuids)
+    assert_all_is_as_before(team, uuids)
     return f"{order}; same uuid and groups, the password works"
 
 
@@ -88,13 +87,13 @@ def rename_in_a_large_folder_with_the_former_sample(team):
 
 
 def rename_everything(team):
-    uuids = _start(team)
+    uuids = start_with_people(team)
     for name in PEOPLE:
         team.edit(f"users/{name}", {"name": f"{name}-new"})
     for name in ("developers", "testers"):
         team.edit(f"groups/{name}", {"name": f"{name}-new"})
     order = _sync_renamed_users(team)
-    _assert_all_is_as_before(team, uuids)
+    assert_all_is_as_before(team, uuids)
     return f"{order}; four users and two groups keep their uuids, members and passwords"
 
 
@@ -106,7 +105,7 @@ def _sync_wrong_path_and_correct_it(team, users):
     team.app.set_path("wrong")
     team.app.commit()
     wait(lambda: {name for name in (*PEOPLE, *users) if team.objects.get(USER, name)}, set(users))
-    wait(lambda: _recycled(team), {*PEOPLE, "testers"})
+    wait(lambda: in_bin(team), {*PEOPLE, "testers"})
     wait(lambda: all(team.full(name) in team.uuids() for name in users))
     assert team.bob_logs_in()
     uuids = team.uuids()
@@ -124,36 +123,23 @@ def _wrong_folder(team):
 
 def wrong_path_to_an_empty_folder(team):
     team.app.allow_empty_folder()
-    uuids = _start(team)
+    uuids = start_with_people(team)
     _wrong_folder(team)
     _sync_wrong_path_and_correct_it(team, ())
-    _assert_all_is_as_before(team, uuids)
+    assert_all_is_as_before(team, uuids)
     return "all go to the recycle bin, and come back with their uuids, members and passwords"
 
 
 def wrong_path_to_other_people(team):
     """The wrong folder has as many objects as the right one, so the namespace keeps its size."""
-    uuids = _start(team)
+    uuids = start_with_people(team)
     folder = _wrong_folder(team)
     for name in STRANGERS:
         team.add_user(name)
         (team.folder / f"users/{name}.yaml").rename(folder / f"{name}.yaml")
     with_strangers = _sync_wrong_path_and_correct_it(team, STRANGERS)
-    _assert_all_is_as_before(team, with_strangers | uuids, recycled=STRANGERS)
+    assert_all_is_as_before(team, with_strangers | uuids, recycled=STRANGERS)
     return "all come back as they were; the other people then go to the recycle bin"
-
-
-def one_leaver(team):
-    uuids = _start(team)
-    team.remove("users/bob")
-    team.sync()
-    former = uuids.pop(team.full("bob"))
-    wait(team.uuids, uuids)
-    team.app.revert()
-    team.app.wait_synced()
-    assert team.uuids()[team.full("bob")] != former
-    assert (team.groups("bob"), team.bob_logs_in()) == ({"developers"}, False)
-    return "the account is deleted; a revert creates another one"
 
 
 CASES = (
@@ -163,5 +149,4 @@ CASES = (
     rename_one_person,
     rename_in_a_large_folder_with_the_sample,
     rename_in_a_large_folder_with_the_former_sample,
-    one_leaver,
 )

@@ -27,7 +27,8 @@ class Team:
     developers.
     """
 
-    def __init__(self, app, lldap, kubeconfig):
+    def __init__(self, new_app, folder, lldap, kubeconfig):
+        self._new_app, app = new_app, new_app(folder)
         self.app, self.name = app, app.name
         self.api, self.lldap, self.kubeconfig = app.api, lldap, kubeconfig
         self.by_hand = LldapAdmin(self)
@@ -49,6 +50,16 @@ class Team:
 
     def full(self, name):
         return f"{self.name}-{name}"
+
+    def another_app(self):
+        """Return a second Application or Kustomization, with one group of its own, and sync it."""
+        other = self._new_app(self.app.folder.with_name(f"{self.name}-other"))
+        self.add_group("others")
+        (other.folder / "accounts").mkdir()
+        (self.folder / "groups/others.yaml").rename(other.folder / "accounts/others.yaml")
+        other.commit()
+        other.wait_synced()
+        return other
 
     def kubectl(self, *arguments):
         command = [KUBECTL, f"--kubeconfig={self.kubeconfig}", *arguments]
