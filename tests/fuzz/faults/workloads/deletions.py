@@ -146,7 +146,7 @@ def tenants_namespace_deleted(bed):
     bed.admin.delete("/api/v1/namespaces/team-a")
 
 
-@workload(each=("demoted", "retained"))
+@workload(each=("demoted", "disabled", "retained"))
 def protected_user_deleted_and(bed, remedy):
     """Delete the LldapUser of an admin who was made in lldap, and end the wait as it advises."""
     bed.group("staff")
@@ -161,6 +161,9 @@ def protected_user_deleted_and(bed, remedy):
     if remedy == "demoted":
         with bed.safety.disturbed():
             bed.directory.remove("alice", "lldap_admin")
+        bed.expect("alice", groups=None)
+    elif remedy == "disabled":
+        bed.merge(USER, "alice", {"spec": {"disabled": True}})
         bed.expect("alice", groups=None)
     else:
         bed.merge(USER, "alice", {"spec": {"deletionPolicy": "Retain"}})

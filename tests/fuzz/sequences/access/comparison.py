@@ -15,7 +15,7 @@ from tests.fuzz.sequences.access.model import Model
 from tests.fuzz.sequences.access.observer import Observer
 from tests.fuzz.sequences.access.player import Player
 from tests.fuzz.sequences.access.possible import INTERRUPTIONS, is_possible
-from tests.fuzz.sequences.access.state import BUILT_IN, GROUPS, INCLUDED, USERS
+from tests.fuzz.sequences.access.state import BUILT_IN, GROUPS, HAND, INCLUDED, USERS
 
 
 class Comparison:
@@ -141,6 +141,9 @@ class Comparison:
             # The operator does not delay a removal for a new LldapGroup that is about to include
             # the user, so that membership may have a gap.
             is_new = ["create", group] in (step[:2] for step in self._round)
+            # An account is out of its declared groups until its tool applies the object again.
+            if ["move_file", user] in self._round and why != {HAND}:
+                throughout.discard(f"{user} is in {group}")
             if is_new and INCLUDED in self.models[0].reasons[user, group] - why:
                 throughout.discard(f"{user} is in {group}")
         in_lldap = {f for f in throughout if f.endswith(" exists") or " is in " in f}

@@ -29,6 +29,8 @@ DEFAULTS = {
     "mass_deletion_scope": None,
     # The shipped defaults replace "adoption", and exclude "recycle_bin" and "mass_deletion_scope".
     "shipped": True,
+    # The tool that applies the LldapUsers and LldapGroups: "Argo CD", "Flux", or None for kubectl.
+    "tool": None,
 }
 WEIGHTS = {
     "create": 16,
@@ -74,6 +76,7 @@ PLOTS = {
     "preview": 6,
     "take_back": 3,
     "revert": 1,
+    "move_file": 4,
     "adopt_elsewhere": 2,
     "hand_over": 2,
     "rename_group": 2,
@@ -275,6 +278,7 @@ class _Author:
         ends_of_wait = [
             ["remove_by_hand", user, protector],
             ["edit", user, {"deletionPolicy": "Retain"}],
+            ["edit", user, {"disabled": True}],
             ["delete_namespace", self._model.home(user)],
         ]
         plots = {
@@ -288,6 +292,7 @@ class _Author:
             ],
             "take_back": [play(delete), *one([], [play()]), play(self._create(name))],
             "revert": [play(["revert", name])],
+            "move_file": [play(["move_file", name])],
             "adopt_elsewhere": [
                 [["edit", name, {"deletionPolicy": "Retain"}], delete],
                 play(["adopt_elsewhere", *self._create(name)[1:]]),
@@ -351,6 +356,7 @@ def random_history(seed, without=()):
         "older_lldap": seed % 4 == 1,
         "mass_deletion_scope": source.choice([None, None, None, None, "Cluster", "Namespace"]),
     }
+    drawn["tool"] = (None, "Argo CD", "Flux")[seed // 3 % 3]
     if drawn["mass_deletion_scope"] and not {"mass_deletion_scope", *_GUARD_NEEDS} & set(without):
         drawn |= _GUARD_NEEDS
     else:

@@ -84,7 +84,7 @@ class MembershipRules(State):
         self.inherited -= set() if why - {INCLUDED} else {(user, group)}
         is_own = was_recorded and (user, group) not in self.inherited
         asking = self._follow_spec(user, group) | self._follow_membership(user, group)
-        asking &= why if self.protectors(user) and self.is_disabled(user) else NAMED
+        asking &= NAMED
         if asking and may_join:
             going = self._is_going(user, group)
             if was_recorded or not going or self.either(f"{user} got {group} before a deletion"):
@@ -196,15 +196,10 @@ class MembershipRules(State):
         return set()
 
     def leave_if_disabled(self, user):
-        """Remove a disabled or expired user from its groups.
-
-        A protected account keeps the groups that it was added to in lldap, or was retained in.
-        """
+        """Remove a disabled or expired user from all its groups, even from the built-in ones."""
         if (obj := self.acting(user)) and self.locks_out(obj):
-            kept = [{HAND}, {RETAINED}] if self.protectors(user) else []
             for group in GROUPS + BUILT_IN:
-                if self.reasons[user, group] - {INCLUDED} not in kept:
-                    self.reasons[user, group].clear()
+                self.reasons[user, group].clear()
 
     def follow_includes(self, user):
         why = {group: self.reasons[user, group] for group in GROUPS + BUILT_IN}
@@ -275,10 +270,6 @@ class MembershipRules(State):
         if listed:
             spared &= written.has_spared or not written.misnamed[group]
             written.has_spared = bool(spared and why and self.is_exact(group))
-        if self.protectors(user) and self.is_disabled(user) and self.may_join(user, group):
-            # A protected, disabled account gets no grant. `exactMembers` still keeps the account if
-            # a manifest names it as a member.
-            spared = listed or group in self.objects[user].admitted
         others = why if self.is_disabled(user) else why - {INCLUDED}
         if not (others and self.acting(group) and self.is_exact(group)) or spared:
             return False

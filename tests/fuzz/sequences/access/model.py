@@ -113,7 +113,7 @@ class Model(MembershipRules, RecycleBinRules):
             self.entries[name].owned_by = self.objects[name].uid
 
     # A manifest that is deleted and applied again creates a new object, as a rename does.
-    revert = rename_object
+    revert = move_file = rename_object
 
     def rename_group(self, group, *_how):
         for name, each in self.objects.items():
@@ -392,7 +392,7 @@ class Model(MembershipRules, RecycleBinRules):
         if entry.binned:
             self.restore_from_bin(name)
 
-    def _deletes(self, name):
+    def deletes(self, name):
         policy = self.objects[name].spec.get("deletionPolicy")
         return policy == "Delete" or (not policy and self.entries[name].origin != "adopted")
 
@@ -404,12 +404,12 @@ class Model(MembershipRules, RecycleBinRules):
         resting = [self.objects[group].resting for group in self.protectors(name)]
         if not (resting and all(resting) and obj.owns):
             return True
-        return obj.is_gone and not (self._deletes(name) or self.locks_out(obj))
+        return obj.is_gone and not (self.deletes(name) or self.locks_out(obj))
 
     def _wait_if_protected(self, name):
         """Keep an LldapUser that would delete a protected account, and end its `spec.groups`."""
         obj = self.objects[name]
-        is_refused = bool(self.owner(name) and self._deletes(name) and self.protectors(name))
+        is_refused = bool(self.owner(name) and self.deletes(name) and self.protectors(name))
         obj.waits_for_admin = is_refused and not (
             obj.is_mass or self.home(name) in self.terminating
         )
@@ -420,7 +420,7 @@ class Model(MembershipRules, RecycleBinRules):
     def _finalize_all(self, named):
         going = [n for n in self.objects if self._may_go(n) and not self._wait_if_protected(n)]
         named |= {pair for pair, why in self.reasons.items() if SPEC in why}
-        staying = [n for n in going if n in GROUPS and self.owner(n) and not self._deletes(n)]
+        staying = [n for n in going if n in GROUPS and self.owner(n) and not self.deletes(n)]
         including = {name for name in staying if self.objects[name].spec.get("includeGroups")}
         including |= {group for _, group, _ in self._included if group in staying}
         for name in staying:
@@ -451,7 +451,7 @@ class Model(MembershipRules, RecycleBinRules):
             del self.objects[name]
             return
         entry, policy = self.entries[name], self.objects[name].spec.get("deletionPolicy")
-        goes = self._deletes(name) and not self.protectors(name)
+        goes = self.deletes(name) and not self.protectors(name)
         entry.left_by = (self.home(name), entry.origin)
         entry.origin, entry.is_declared = "", goes and entry.is_declared
         entry.is_reserved = not goes and self.objects[name].successor == "a former object"

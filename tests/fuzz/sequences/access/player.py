@@ -7,7 +7,13 @@ from contextlib import suppress
 import orjson
 
 from controller.api import API_VERSION, GROUP, KINDS, PAUSED_ANNOTATION
-from controller.api.names import FORMER_OWNER_ATTRIBUTE, OWNER_ATTRIBUTE, SUCCESSOR_ANNOTATION
+from controller.api.names import (
+    ARGO_CD_ANNOTATION,
+    FLUX_LABEL,
+    FORMER_OWNER_ATTRIBUTE,
+    OWNER_ATTRIBUTE,
+    SUCCESSOR_ANNOTATION,
+)
 from controller.configuration.values import Adoption, MassDeletionScope
 from controller.kubernetes.cluster import KUBE_SYSTEM
 from controller.ownership.recyclestate import recycle_state
@@ -35,11 +41,17 @@ CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 RESYNC_SECONDS = 20_000.0
 BIN_SECONDS = 30 * 86_400.0
 RESET = f"{GROUP}/reset-password-at"
+KEPT = {RESET, SUCCESSOR_ANNOTATION, ARGO_CD_ANNOTATION}
 # The seconds to wait in turn at the end of a round. They cover retries, the deletion delay and the
 # operator's one-minute grace periods.
 WAITS = (5, 61, 61)
-# With the shipped defaults, a mass deletion takes access away after five minutes.
+# With the shipped defaults, a mass deletion or a tool's prune takes effect after five minutes.
 MASS_DELAY_SECONDS = 300
+TOOLS = {
+    None: {},
+    "Argo CD": {"annotations": {ARGO_CD_ANNOTATION: "people:/LldapUser:people/any"}},
+    "Flux": {"labels": {FLUX_LABEL: "people"}},
+}
 RETAINING = ("delete", "delete_all", "delete_namespace", "force_delete", "rest", "rename_group")
 WRITES = ("create", "update", "delete", "add", "remove", "/auth/opaque/register/finish")
 
@@ -92,6 +104,7 @@ class Player:
         # Histories have no LldapAttributeSchemas, because test_schemas.py covers them.
         rules |= {"require_attribute_schema": False}
         self._has_defaults = settings["shipped"]
+        self._tool = TOOLS[settings["tool"]]
         if not self._has_defaults:
             rules |= {
                 "adoption": Adoption(settings["adoption"]),
@@ -174,7 +187,7 @@ class Player:
         kind, called, namespace = self.address(name)
         if self._has_defaults and name in USERS + GROUPS:
             self._invite(name)
-        self.bed.apply(kind, called, identity | self._spelled(name, spec), namespace)
+        self.bed.apply(kind, called, identity | self._spelled(name, spec), namespace, **self._tool)
 
     def _invite(self, name):
         """Invite the object to adopt an account or group that no object has ever owned."""
@@ -195,11 +208,12 @@ class Player:
         """
         obj = self.bed.get(*self.address(name))
         annotations = obj["metadata"].get("annotations", {})
-        kept = {k: v for k, v in annotations.items() if k in {RESET, SUCCESSOR_ANNOTATION}}
+        kept = {k: v for k, v in annotations.items() if k in KEPT}
+        labels = self._tool.get("labels", {})
 
         def apply():
             kind, called, namespace = self.address(name)
-            self.bed.apply(kind, called, obj["spec"], namespace, annotations=kept)
+            self.bed.apply(kind, called, obj["spec"], namespace, annotations=kept, labels=labels)
 
         return apply
 
@@ -270,6 +284,14 @@ class Player:
         apply = self._manifest(name)
         self.delete(name, "background")
         self.bed.run(self._delay - 5, step=self._delay - 5)
+        apply()
+        self.bed.settle()
+
+    def move_file(self, name):
+        """Let the tool delete the object, and apply the manifest again 90 seconds later."""
+        apply = self._manifest(name)
+        self.delete(name, "background")
+        self.bed.run(90, step=15)
         apply()
         self.bed.settle()
 
@@ -531,9 +553,9 @@ class Player:
         self._advance(WAITS[0], operators)
         self.after_retries()
         self._wait(WAITS[1:], operators)
-        is_pending = not all(each.is_locked_out for each in self._in_bin())
-        self.had_mass_deletion = self._has_defaults and is_pending
-        if self.had_mass_deletion:
+        pending = [each for each in self._in_bin() if self._has_defaults and not each.is_locked_out]
+        self.had_mass_deletion = not all(each.is_brief(bed.operator.settings) for each in pending)
+        if pending or any(each.is_brief(bed.operator.settings) for each in self._in_bin()):
             self._wait((MASS_DELAY_SECONDS, *WAITS), operators)
         self.held = set()
         while self.bed.operator.settings.mass_deletion_threshold and (held := self._confirm_held()):

@@ -11,6 +11,7 @@ from tests.fuzz.sequences.access.state import (
     OUTSIDER,
     OWN_NAMESPACE,
     RETAINED,
+    SPEC,
     USERS,
     WRITTEN,
     pair_of,
@@ -27,6 +28,7 @@ BEGIN_A_ROUND = (
     "hand_over",
     "adopt_elsewhere",
     "revert",
+    "move_file",
     "claim_in_second_cluster",
     "back_up_lldap",
     "restore_lldap",
@@ -96,7 +98,7 @@ def _fits(model, step, verbs):  # noqa: C901, PLR0911, PLR0912  a table
             return name not in objects and _is_permitted(model, name, spec)
         case ["edit", name, spec]:
             there = name in objects and not objects[name].deleted
-            there |= is_waiting(name) and spec == {"deletionPolicy": "Retain"}
+            there |= is_waiting(name) and spec in ({"deletionPolicy": "Retain"}, {"disabled": True})
             return there and _is_permitted(model, name, spec)
         case ["rest", name, annotation]:
             there = name in objects and objects[name].resting != annotation
@@ -123,6 +125,8 @@ def _fits(model, step, verbs):  # noqa: C901, PLR0911, PLR0912  a table
         case ["revert", name]:
             delays = model.settings["recycle_bin"] and model.settings["deletion_delay"]
             return delays and is_active(name) and _keeps_all_while_deleted(model, name)
+        case ["move_file", name]:
+            return is_active(name) and _comes_back_whole(model, name)
         case ["hand_over", name]:
             return is_active(name) and not objects[name].misnamed and _can_move(model, name)
         case ["adopt_elsewhere", name, _]:
@@ -184,6 +188,20 @@ def _keeps_all_while_deleted(model, name):
     return not (obj.misnamed or gives_back)
 
 
+def _comes_back_whole(model, name):
+    """Return whether the entry is as before if its tool deletes the object and applies it again.
+
+    An account leaves the groups of `spec.groups` meanwhile, so nothing may keep it from joining
+    them again.
+    """
+    is_kept = model.has_defaults and model.settings["tool"] and model.deletes(name)
+    is_hindered = model.denied or any(e.resting or e.misnamed for e in model.objects.values())
+    named = [group for group in GROUPS + BUILT_IN if SPEC in model.reasons.get((name, group), ())]
+    rejoins = all(model.may_join(name, group) for group in named)
+    is_blocked = name in USERS and (model.awaits_password(name) or model.entries[name].foreign)
+    return is_kept and rejoins and not (is_hindered or is_blocked)
+
+
 def _is_guarded(model, name, reasons=None):
     """Return whether the account is in a built-in group that may protect it from its LldapUser."""
     if name not in USERS or model.is_trusted(name):
@@ -201,7 +219,7 @@ def _gives_a_protected_account_a_new_object(model, step):
     match step:
         case ["restore", _]:
             return any(_is_guarded(model, user) for user in USERS)
-        case ["create" | "rename_object" | "revert" | "hand_over", name, *_]:
+        case ["create" | "rename_object" | "revert" | "move_file" | "hand_over", name, *_]:
             return _is_guarded(model, name)
         case ["add_by_hand", user, group] if group in BUILT_IN and not model.is_trusted(user):
             return user in model.objects and model.objects[user].is_new

@@ -409,7 +409,7 @@ every group counts again when an account is deleted:
     - [settle]
     - [delete, cyd, background]
     - [settle]
-a dry run says that a disabled account stays in the built-in group that protects it:
+a dry run says that a disabled account leaves the built-in group that protected it:
   settings: {shipped: false, adoption: IfUnprivileged, namespaces: [team-b, team-a]}
   steps:
     - [create, ann, {disabled: true}]
@@ -538,15 +538,6 @@ a dry run knows that a membership would spare a member:
     - [rest, cyd-blue, dry-run]
     - [settle]
     - [rest, cyd-blue, '']
-    - [settle]
-an account is disabled as soon as the built-in group that protected it allows its namespace:
-  settings: {shipped: false, adoption: IfUnprivileged, namespaces: [team-b, team-a]}
-  steps:
-    - [create, bob, {disabled: true}]
-    - [settle]
-    - [add_by_hand, bob, lldap_strict_readonly]
-    - [settle]
-    - [edit, lldap_strict_readonly, {allowedNamespaces: [team-b]}]
     - [settle]
 a deletion in dry-run reads the groups of a disabled account, as the real deletion does:
   settings: {shipped: false}
@@ -929,17 +920,6 @@ a generated Secret outlasts a new key, since no date shows the person's new pass
     - [change_key]
     - [change_password, ann]
     - [settle]
-an expired account that is protected keeps a group of its spec that it was given in lldap:
-  settings: {shipped: false, adoption: IfUnprivileged}
-  steps:
-    - [create, blue, {}]
-    - [create, cyd, {expiresAt: '2031-01-01', groups: [blue]}]
-    - [settle]
-    - [new_year]
-    - [settle]
-    - [add_by_hand, cyd, blue]
-    - [add_by_hand, cyd, lldap_strict_readonly]
-    - [settle]
 an account is enabled and retained in one step:
   settings: {shipped: false}
   steps:
@@ -1239,15 +1219,6 @@ a user is paused between leaving one group and naming another:
     - [lose_lldap_at_write, 1]
     - [rest, cyd, paused]
     - [settle]
-an exact group keeps a disabled, protected account that spec.groups names:
-  settings: {shipped: false, adoption: IfUnprivileged, namespaces: [team-b, team-a]}
-  steps:
-    - [create, green, {exactMembers: true}]
-    - [create, ann, {disabled: true, groups: [green]}]
-    - [settle]
-    - [add_by_hand, ann, green]
-    - [add_by_hand, ann, lldap_admin]
-    - [settle]
 a group in the recycle bin remembers a retained member whose record was erased:
   settings: {shipped: false, recycle_bin: true}
   steps:
@@ -1412,47 +1383,7 @@ a group in the recycle bin remembers a retained name that took over from a membe
     - [settle]
     - [create, red, {}]
     - [settle]
-a protected account joins an including group when its disabled object is gone:
-  settings: {shipped: false, adoption: IfUnprivileged, namespaces: [team-b, team-a]}
-  steps:
-    - [create, blue, {allowedNamespaces: ['*'], includeGroups: [lldap_admin]}]
-    - [create, bob, {deletionPolicy: Retain}]
-    - [edit, lldap_admin, {allowedNamespaces: [team-a]}]
-    - [settle]
-    - [edit, bob, {disabled: true}]
-    - [delete, bob, background]
-    - [add_by_hand, bob, lldap_admin]
-    - [stop_operator]
-    - [settle]
-a protected account joins an including group when its disabled object is in dry-run:
-  settings: {shipped: false, adoption: IfUnprivileged, namespaces: [team-b, team-a]}
-  steps:
-    - [create, blue, {allowedNamespaces: ['*'], includeGroups: [lldap_admin]}]
-    - [create, bob, {}]
-    - [edit, lldap_admin, {allowedNamespaces: [team-a]}]
-    - [settle]
-    - [add_by_hand, bob, lldap_admin]
-    - [edit, bob, {disabled: true}]
-    - [settle]
-    - [rest, bob, dry-run]
-    - [delete, bob, background]
-    - [settle]
-a protected account stays in an including group while its disabled object goes:
-  settings: {shipped: false, adoption: IfUnprivileged, namespaces: [team-b, team-a]}
-  steps:
-    - [create, blue, {allowedNamespaces: ['*'], includeGroups: [lldap_admin]}]
-    - [create, bob, {deletionPolicy: Retain}]
-    - [edit, lldap_admin, {allowedNamespaces: [team-a]}]
-    - [settle]
-    - [rest, bob, paused]
-    - [edit, bob, {disabled: true}]
-    - [delete, bob, background]
-    - [add_by_hand, bob, lldap_admin]
-    - [settle]
-    - [rest, bob, '']
-    - [settle]
 a protected account leaves an including group while its disabled object waits:
-  fails: The operator applies the last spec as if the object were already gone.
   settings: {shipped: false, adoption: IfUnprivileged, namespaces: [team-b, team-a]}
   steps:
     - [create, blue, {allowedNamespaces: ['*'], includeGroups: [lldap_admin]}]
@@ -1550,17 +1481,6 @@ an inclusion by a former name outlasts a restore beside a name:
     - [force_delete, cyd]
     - [restore, []]
     - [create, cyd, {groups: [blue]}]
-    - [settle]
-a protected account keeps a group by hand that is named while it is disabled:
-  settings: {shipped: false, adoption: IfUnprivileged, namespaces: [team-b, team-a]}
-  steps:
-    - [create, green, {}]
-    - [create, bob, {}]
-    - [settle]
-    - [add_by_hand, bob, green]
-    - [add_by_hand, bob, lldap_strict_readonly]
-    - [edit, bob, {disabled: true}]
-    - [edit, bob, {groups: [green]}]
     - [settle]
 an adopted account keeps the group that it had before its name and its membership:
   settings: {shipped: false}
@@ -1943,17 +1863,6 @@ a user hears of a renaming that comes late:
     - [settle]
     - [delete, red, background]
     - [settle]
-a built-in group's dry run names the disabled member that it stops protecting:
-  settings: {shipped: false, adoption: IfUnprivileged}
-  steps:
-    - [create, cyd, {disabled: true}]
-    - [edit, lldap_strict_readonly, {allowedNamespaces: [team-a]}]
-    - [settle]
-    - [add_by_hand, cyd, lldap_strict_readonly]
-    - [rest, lldap_strict_readonly, dry-run]
-    - [settle]
-    - [rest, lldap_strict_readonly, '']
-    - [settle]
 the name of a user that has gone takes no inclusion over:
   settings: {shipped: false, namespaces: [team-b, team-a]}
   steps:
@@ -2242,16 +2151,6 @@ a dry run names the group that is lost because the password cannot be set:
     - [settle]
     - [rest, bob, '']
     - [settle]
-a new membership takes no group from a protected, disabled account:
-  settings: {shipped: false, adoption: IfUnprivileged}
-  steps:
-    - [create, blue, {}]
-    - [create, cyd, {disabled: true}]
-    - [settle]
-    - [add_by_hand, cyd, blue]
-    - [add_by_hand, cyd, lldap_admin]
-    - [create, cyd-blue, {}]
-    - [settle]
 a membership takes over the member of a paused, disabled user:
   settings: {shipped: false}
   steps:
@@ -2536,4 +2435,20 @@ the deleted object of a protected account waits until its namespace is deleted:
     - [delete, cyd, background]
     - [settle]
     - [delete_namespace, team-a]
+    - [settle]
+
+an account and a group whose files move between two Applications keep their uuids and members:
+  settings: {tool: Argo CD}
+  steps:
+    - [create, red, {}]
+    - [create, green, {}]
+    - [create, ann, {groups: [red]}]
+    - [settle]
+    - [add_by_hand, ann, green]
+    - [settle]
+    - [move_file, ann]
+    - [settle]
+    - [move_file, green]
+    - [settle]
+    - [delete, ann, background]
     - [settle]

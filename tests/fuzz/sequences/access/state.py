@@ -248,8 +248,12 @@ class State:
         return self.adopts_all or self.home(name) == OWN_NAMESPACE
 
     def protectors(self, name):
-        """Return the built-in groups whose membership protects the account from its LldapUser."""
-        if name not in USERS or self.is_trusted(name):
+        """Return the built-in groups whose membership protects the account from its LldapUser.
+
+        No group protects an account from a lock-out, which also removes it from those groups.
+        """
+        obj = self.acting(name)
+        if name not in USERS or self.is_trusted(name) or (obj and self.locks_out(obj)):
             return []
         return [group for group in BUILT_IN if self._protects(group, name)]
 
