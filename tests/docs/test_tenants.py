@@ -164,8 +164,10 @@ def run(cluster, commands):
     return subprocess.run(command, env=environment, capture_output=True, text=True, check=True)
 
 
-def test_upgrade_page_lists_only_the_holders_of_edit_and_admin(cluster):
-    (command,) = (e.text for e in blocks(DOCS / "run/upgrade.md") if "test_tenants" in e.not_run)
+def test_changelog_lists_only_the_holders_of_edit_and_admin(cluster):
+    (command,) = (
+        e.text for e in blocks(DOCS.parent / "CHANGELOG.md") if "test_tenants" in e.not_run
+    )
     bind = ("-n", "team-k", "create", "rolebinding")
     cluster.kubectl(*bind, "a", "--clusterrole=edit", "--group=writers")
     cluster.kubectl(*bind, "b", "--clusterrole=view", "--group=readers")

@@ -25,6 +25,7 @@ RELEASES = (
     ("0.12.5", "0cd6357e"),
     ("0.13.0", "67425d96"),
     ("0.14.0", "c9bf3d53"),
+    ("0.15.0", "fa7d507d"),
 )
 """Each release's version and commit, oldest first. Two commits were released as 0.1.0."""
 

@@ -64,10 +64,8 @@ def test_advice_to_allow_namespace_in_lldap_admin_comes_last_and_names_its_effec
     bed.membership("tom", "lldap_admin", "team-b")
     trusted = bed.operator.settings.virtual_group_namespace
     bed.group("ops", "team-b", includeGroups=["lldap_admin"], allowedNamespaces=[trusted])
-    bed.user("uma", "team-b", expiresAt="2100-01-01T00:00:00Z")
     bed.user("val", "team-b")
     bed.run(2)
-    web_ui.add("uma", "lldap_admin")
     web_ui.add("val", "lldap_admin")
     bed.run(40, step=10)
     bed.merge(USER, "val", {"spec": {"displayName": "Val"}}, "team-b")
@@ -75,7 +73,6 @@ def test_advice_to_allow_namespace_in_lldap_admin_comes_last_and_names_its_effec
         (advice(bed, USER, "tom", condition="GroupsReady"), "leave the group out"),
         (advice(bed, MEMBERSHIP, "tom-lldap-admin"), "leave the group out"),
         (advice(bed, GROUP, "ops"), "leave it out"),
-        (advice(bed, USER, "uma"), "remove the user from that group"),
         (advice(bed, USER, "val"), "remove it from the group"),
     ):
         assert is_in_order(message, harmless, "allowedNamespaces", MAKES_ADMINS), message

@@ -79,6 +79,12 @@ def password(admin, sshd, give_key):
     return password
 
 
+def wait_for_key(sshd, key):
+    """Wait until carol's key works again. SSSD may have cached it while it was switched off."""
+    seconds = CACHE_SECONDS[sshd.service] + SECONDS
+    wait_until(lambda: sshd.with_key("carol", key), "her key works again", seconds)
+
+
 def test_ssh_access_follows_key_change_disabling_restore_and_username_reuse(
     admin, machine, sshd, give_key, password
 ):
@@ -103,6 +109,7 @@ def test_ssh_access_follows_key_change_disabling_restore_and_username_reuse(
         assert not sshd.with_key("carol", "desktop")
         assert not sshd.with_password("carol", password)
         password = come_back("carol")
+        wait_for_key(sshd, "desktop")
         assert sshd.with_key("carol", "desktop", "cat diary") == "hers"
         assert sshd.with_password("carol", password)
 
@@ -147,7 +154,7 @@ def test_ssh_login_is_refused_when_user_is_disabled_expired_or_not_in_group(
         admin.edit("carol", **closed)
         assert not sshd.with_key("carol", "laptop"), closed
         admin.edit("carol", **opened)
-        assert sshd.with_key("carol", "laptop"), opened
+        wait_for_key(sshd, "laptop")
 
     admin.bed.delete("LldapGroup", "admins", "people")
     oneadmin.wait(admin.bed, oneadmin.PAST_THE_DELAY)
@@ -158,10 +165,21 @@ def test_ssh_login_is_refused_when_user_is_disabled_expired_or_not_in_group(
 
 
 @pytest.mark.usefixtures("password")
-def test_disabled_user_can_log_in_when_sshd_only_requires_primary_group(admin, machine, sshd):
+def test_without_access_rule_only_a_key_in_the_home_folder_outlasts_a_lock_out(
+    admin, machine, sshd
+):
+    """With nslcd, carol's key is in her home folder. With SSSD, it is in lldap and in a cache."""
     machine.write("/etc/ssh/sshd_config.d/groups.conf", "AllowGroups family\n")
     sshd.configure(admin.password("svc-nas"), access_rule=False)
+    assert sshd.with_key("carol", "laptop")
     admin.disable("carol")
+    if sshd.service == "sssd":
+        machine.run(paste(LINUX_GUIDE, "sss_cache"))
+    assert bool(sshd.with_key("carol", "laptop")) == (sshd.service == "nslcd")
+    assert machine.run("id -u carol") == "5002\n"
+    admin.enable("carol")
+    if sshd.service == "sssd":
+        machine.run(paste(LINUX_GUIDE, "sss_cache"))
     assert sshd.with_key("carol", "laptop")
 
 

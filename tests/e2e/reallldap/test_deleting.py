@@ -243,7 +243,7 @@ def delete_admin(site, team):
 
 def test_deletion_of_admin_waits_until_person_is_removed_from_the_built_in_group(site, team):
     name = delete_admin(site, team)
-    assert "click the red X beside the group" in site.message(USER, name)
+    assert "set disabled: true" in site.message(USER, name)
     site.by_hand.ask(REMOVE, u=name, g=ADMINS)
     wait_until(lambda: not site.exists(USER, name), "the object goes", SECONDS)
     assert name not in team.entries()

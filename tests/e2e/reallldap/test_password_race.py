@@ -80,7 +80,7 @@ def test_lock_out_starts_again_at_once_without_login_when_leaver_comes_first(bed
     come_first(bed, script, 3)
     bed.merge(USER, "bob", {"spec": {"disabled": True}})
     bed.settle()
-    assert (script.changes, registrations(bed), script.change_password()) == (3, 4, False)
+    assert (script.changes, registrations(bed), script.change_password()) == (3, 5, False)
     bed.until(lambda: bed.ready(USER, "bob")[1] == "Disabled")
     assert bed.logins() == []
     assert [each for each in bed.events.seen if each[1] == "Warning"] == []

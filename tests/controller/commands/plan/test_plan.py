@@ -14,7 +14,7 @@ from tests.support.commandline import settings_of
 from tests.support.directory import Directory
 from tests.support.kubebed import status_answer
 from tests.support.manifestfiles import group, membership, schema, secret, user
-from tests.support.planning import apply, lines, plan
+from tests.support.planning import apply, lines, plan, report
 
 ADMINS = group(
     "default--lldap-admin", "lldap-system", displayName="lldap_admin", allowedNamespaces=["team-a"]
@@ -424,3 +424,29 @@ def test_plan_says_once_that_users_of_a_renamed_group_stay_members(bed, director
     apply(bed, files)
     assert directory.members("members") == {"ann", "ben"}
     assert f"still {renamed}" in lines(bed, files)
+
+
+@pytest.mark.parametrize(
+    ("policy", "has_password", "is_lost"),
+    [
+        ("GenerateOnce", True, True),
+        ("Generate", False, True),
+        ("Ignore", True, True),
+        ("Ignore", False, False),
+        ("Manage", False, False),
+    ],
+)
+def test_plan_says_if_an_expiry_destroys_a_password_for_good(policy, has_password, is_lost):
+    bed = Bed()
+    bed.secret("pw", "the first password")
+    spec = {"passwordPolicy": policy}
+    spec |= {"passwordSecretRef": {"name": "pw"}} if policy == "Manage" else {}
+    bed.user("ann", **spec)
+    bed.run(2)
+    if has_password:
+        bed.lldap.set_password("ann", "her own password")
+    bed.run(20, step=10)
+    changes = report(bed, [user("ann", **spec, expiresAt="2001-06-30")])["changes"]
+    (steps,) = (each["steps"] for each in changes if each["name"] == "ann")
+    lost = "its password is destroyed, and enabling does not bring it back"
+    assert steps == ["disable", *[lost] * is_lost]

@@ -128,15 +128,6 @@ def test_lock_out_check_sends_few_requests_and_none_without_disabled_accounts(di
     assert len(bed.operations()) in ({1, 2, 3} if disabled else {0})
 
 
-def test_disabling_manually_promoted_admin_removes_only_groups_granted_by_operator():
-    bed, directory = alice()
-    directory.add("alice", "lldap_admin")
-    edit(bed, disabled=True)
-    assert bed.ready("LldapUser", "alice") == ("False", "ProtectedAccount")
-    assert (bed.login("alice", FIRST), directory.members("family")) == (200, set())
-    assert "alice" in directory.members("lldap_admin")
-
-
 @pytest.mark.parametrize(
     ("policy", "event"), [("Manage", "SessionsEnded"), ("Ignore", "SessionsRemain")]
 )
@@ -233,50 +224,13 @@ def test_adopted_account_joins_no_group_while_old_password_survives_failed_lock_
     assert (bed.login("alice", FIRST), directory.members("family")) == (200, {"alice"})
 
 
-def test_dry_run_of_disabling_admin_lists_group_removal_and_protected_account_error():
+def test_dry_run_of_disabling_admin_lists_the_built_in_group_and_the_lock_out():
     bed, directory = alice()
     directory.add("alice", "lldap_admin")
     bed.annotate("LldapUser", "alice", "dry-run")
     edit(bed, disabled=True)
     message = bed.message("LldapUser", "alice")
-    assert "would do: take alice out of family; report ProtectedAccount" in message
-
-
-def test_disabling_admin_does_not_report_group_granted_by_include_groups_as_lost():
-    bed, directory = alice()
-    bed.group("club")
-    bed.run(2)
-    directory.add("alice", "club")
-    bed.group("wiki", includeGroups=["club"])
-    directory.add("alice", "lldap_admin")
-    bed.start()
-    bed.run(2)
-    assert directory.members("wiki") == {"alice"}
-    edit(bed, disabled=True)
-    assert (directory.members("wiki"), notes(bed, "GroupsLost")) == (set(), [])
-    edit(bed, disabled=None)
-    assert directory.members("wiki") == {"alice"}
-
-
-@pytest.mark.parametrize("annotation", ["paused", "dry-run"])
-def test_include_groups_adds_disabled_admin_when_user_is_paused_or_in_dry_run(annotation):
-    """The admin's account is protected, so spec.disabled never locked the account out.
-
-    While the LldapUser is paused or in dry-run, spec.disabled is ignored.
-    """
-    bed, directory = alice()
-    bed.group("club")
-    bed.run(2)
-    directory.add("alice", "club")
-    bed.group("wiki", includeGroups=["club"])
-    directory.add("alice", "lldap_admin")
-    bed.start()
-    bed.run(2)
-    edit(bed, disabled=True)
-    assert directory.members("wiki") == set()
-    bed.annotate("LldapUser", "alice", annotation)
-    bed.run(2)
-    assert directory.members("wiki") == {"alice"}
+    assert "take alice out of lldap_admin; take alice out of family; disable user alice" in message
 
 
 def test_status_lists_lost_groups_until_account_rejoins_or_reconcile_at_is_set():

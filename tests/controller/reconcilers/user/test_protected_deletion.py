@@ -34,7 +34,7 @@ def test_deletion_waits_with_both_remedies_after_the_groups_of_the_spec_have_end
     assert bed.ready(USER, "ann") == PROTECTED
     message = bed.message(USER, "ann")
     assert "user ann is in a built-in group of lldap (lldap_admin)" in message
-    assert "click the red X beside the group" in message
+    assert "set disabled: true" in message
     assert "set deletionPolicy: Retain" in message
     assert bed.mutations() == []
     warnings = [each[2] for each in bed.events.seen if each[:2] == ("LldapUser ann", "Warning")]
@@ -55,7 +55,7 @@ def test_command_for_an_admin_whose_deletion_waits_names_the_step_that_ends_it(b
     bed.delete(USER, "ann")
     bed.run(5)
     ran = run_on(bed, command, "ann")
-    assert (ran.code, "click the red X beside the group" in ran.said) == (1, True), ran.said
+    assert (ran.code, "set disabled: true" in ran.said) == (1, True), ran.said
     assert "when it is gone" not in ran.said
 
 

@@ -1,7 +1,5 @@
 """Tests that an LldapUser's conditions and dry-run messages reflect the state of lldap."""
 
-import datetime
-
 import pytest
 
 from controller.api import DRY_RUN_ANNOTATION
@@ -104,28 +102,13 @@ def test_disabled_user_is_not_ready_while_group_removal_fails(bed):
     assert groups_ready(bed) == ("False", "Progressing")
 
 
-def test_disabled_user_reports_protected_account_after_joining_privileged_group(bed):
+def test_disabled_user_who_is_put_into_a_privileged_group_leaves_it_again(bed):
     bed.user("alice", disabled=True)
     bed.run(3)
     Directory(bed).add("alice", "lldap_strict_readonly")
     accounts.resync(bed)
-    assert bed.ready("LldapUser", "alice") == ("False", "ProtectedAccount")
-
-
-def test_expires_at_on_admin_account_warns_once_that_expiry_is_blocked(bed):
-    bed.user("alice")
-    bed.settle()
-    Directory(bed).add("alice", "lldap_admin")
-    accounts.resync(bed)
-    tomorrow = bed.clock.now() + datetime.timedelta(days=1)
-    bed.user("alice", expiresAt=tomorrow.strftime("%Y-%m-%dT%H:%M:%SZ"))
-    accounts.resync(bed, 2)
-    (warning,) = warnings(bed, "ExpiryBlocked")
-    assert "will not disable user alice, which is in lldap_admin" in warning
-    assert warning in bed.message("LldapUser", "alice")
-    Directory(bed).remove("alice", "lldap_admin")
-    accounts.resync(bed)
-    assert "expiresAt" not in bed.message("LldapUser", "alice")
+    assert bed.ready("LldapUser", "alice") == ("True", "Disabled")
+    assert Directory(bed).members("lldap_strict_readonly") == set()
 
 
 def test_secret_template_with_manage_policy_warns_even_before_the_secret_exists(bed):
