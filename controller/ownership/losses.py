@@ -3,6 +3,9 @@
 from controller.ownership.entries import Entry, is_disabled_address
 from lldap import User
 
+DECLARED_GROUPS_END = "it leaves its declared groups at once"
+"""What happens first to an account that stays in the recycle bin for only five minutes."""
+
 
 def describe_loss(entry: Entry, members: int, when: str) -> str:
     """Return a phrase that says what deleting the account or group destroys, and when.

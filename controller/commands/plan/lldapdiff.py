@@ -17,7 +17,7 @@ from controller.commands.plan.result import FieldChange, GroupChange, PlannedAct
 from controller.commands.terminal.text import duration
 from controller.configuration.settings import Settings
 from controller.login.record import Stage, read_record
-from controller.ownership.losses import describe_loss
+from controller.ownership.losses import DECLARED_GROUPS_END, describe_loss
 from controller.ownership.ownerattribute import OwnerAttribute, owner_uid, parse_owner
 from controller.ownership.recyclestate import recycle_state
 from lldap import Group, Target, User
@@ -73,6 +73,7 @@ def _removal(
     is_brief = new is None and owner_uid(old.attributes) in recycled
     if is_brief:
         steps = [f"move to the recycle bin, and then {steps[0]}"]
+        steps += [DECLARED_GROUPS_END] if isinstance(old, User) else []
     if new and (now := recycle_state(new)) and now.held and not (state and state.held):
         steps += [HELD, describe_loss(old, members, "then")]
     elif not state:

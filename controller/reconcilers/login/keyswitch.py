@@ -8,12 +8,16 @@ from dataclasses import dataclass
 
 from controller.access.lockout import describe_key_switch, keys_to_switch
 from controller.api.reasons import Reason
-from controller.harness import Resource, fail
+from controller.harness import ReasonedError, Resource
 from controller.reconcilers.common.changes import Update
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.failures import Failures
 from controller.telemetry.events import EventReason, EventRecorder
 from lldap import Rejected, User
+
+
+class KeysRefusedError(ReasonedError):
+    """lldap has refused to write an attribute whose SSH keys were to be switched."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -52,7 +56,7 @@ class KeySwitch:
         try:
             self.directory.update(user, Update(insert={name: values}))
         except Rejected as error:
-            raise fail(
+            raise KeysRefusedError(
                 Reason.REFUSED,
                 f"lldap refused to {describe_key_switch([name], off=off)} of user {user.id}, "
                 "perhaps because that attribute is full. Remove some of its values in lldap's "

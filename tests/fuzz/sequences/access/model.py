@@ -299,6 +299,9 @@ class Model(MembershipRules, RecycleBinRules):
             self.leave_if_disabled(user)
             self.follow_includes(user)
         self.join_through_going_groups()
+        self.privileged |= {
+            user for user in USERS for group in BUILT_IN if self.reasons[user, group]
+        }
         self.admins |= {user for user in USERS if self.reasons[user, "lldap_admin"]}
         self._finalize_all(named)
         self.terminating = set(filter(self.names_in, self.terminating))

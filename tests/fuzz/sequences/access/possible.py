@@ -191,15 +191,19 @@ def _keeps_all_while_deleted(model, name):
 def _comes_back_whole(model, name):
     """Return whether the entry is as before if its tool deletes the object and applies it again.
 
-    An account leaves the groups of `spec.groups` meanwhile, so nothing may keep it from joining
-    them again.
+    An account leaves its declared groups meanwhile. The model covers only those of `spec.groups`
+    that it may join again. On an older lldap, an account that has had privileges may be locked out
+    instead.
     """
     is_kept = model.has_defaults and model.settings["tool"] and model.deletes(name)
     is_hindered = model.denied or any(e.resting or e.misnamed for e in model.objects.values())
-    named = [group for group in GROUPS + BUILT_IN if SPEC in model.reasons.get((name, group), ())]
-    rejoins = all(model.may_join(name, group) for group in named)
+    causes = {group: model.reasons.get((name, group), set()) for group in GROUPS + BUILT_IN}
+    declared = [group for group, why in causes.items() if why - {HAND}]
+    rejoins = all(causes[group] == {SPEC} and model.may_join(name, group) for group in declared)
     is_blocked = name in USERS and (model.awaits_password(name) or model.entries[name].foreign)
-    return is_kept and rejoins and not (is_hindered or is_blocked)
+    is_older = model.settings["older_lldap"] or model.settings["dates"] == "none"
+    is_locked_out = is_older and name in model.privileged
+    return is_kept and rejoins and not (is_hindered or is_blocked or is_locked_out)
 
 
 def _is_guarded(model, name, reasons=None):

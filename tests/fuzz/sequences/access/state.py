@@ -168,6 +168,8 @@ class State:
         self.round = 0
         self.deletions = []
         self.admins = set()
+        # The users who have been in any built-in group.
+        self.privileged = set()
 
     @property
     def has_defaults(self):
