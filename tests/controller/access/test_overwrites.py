@@ -11,7 +11,7 @@ from controller.access.grants import Source, parse_record
 from controller.access.overwrites import REMEMBER_SECONDS
 from controller.api.names import GRANTS_ATTRIBUTE
 from controller.configuration.values import Adoption
-from sandbox.lldap.faults import refuse
+from sandbox.lldap.faults import lose_answer, on, refuse
 from tests.support import backups, beds
 from tests.support.access import groups_of
 from tests.support.accounts import imitate_0_6_2
@@ -122,6 +122,47 @@ def test_grant_is_put_back_after_operator_of_group_overwrites_it(second, source)
     one.group("vpn")
     wait(one, two)
     assert groups_of(one, "pia") == {"staff", "team", "wiki"}
+
+
+@pytest.mark.parametrize("operation", ["updateUser", "addUserToGroup"])
+def test_overwritten_grant_is_put_back_although_response_of_lldap_was_lost(operation):
+    """The second operator retries while the first operator's write is held back."""
+    one, two = start()
+    hook = on(operation, lose_answer)
+
+    def hold_first_write(call, forward):
+        if call.caller == one.caller and call.operation == "updateUser":
+            one.lldap.hooks[one.lldap.hooks.index(hold_first_write)] = hook
+            two.group("wiki", includeGroups=["team"])
+            two.until(lambda: "wiki" in groups_of(one, "pia"))
+        return forward(call)
+
+    one.lldap.hooks.append(hold_first_write)
+    one.user("pia", groups=["staff", "vpn"])
+    one.settle()
+    assert grants(one, "wiki") == set()
+    wait(one, two)
+    assert not stays_without_team(one, two)
+
+
+@pytest.mark.parametrize("is_answered", [True, False], ids=["answered", "response lost"])
+def test_grant_is_put_back_although_poll_saw_overwrite_before_member_was_added(is_answered):
+    one, two = start()
+
+    def overwrite_and_poll(call, forward):
+        one.user("pia", groups=["staff", "vpn"])
+        one.settle()
+        drop_grant(one, "wiki")
+        two.operator.directory.refresh()
+        assert names_in_record(two) == {"staff", "vpn"}
+        return forward(call) if is_answered else lose_answer(call, forward)
+
+    one.lldap.hooks.append(on("addUserToGroup", overwrite_and_poll))
+    two.group("wiki", includeGroups=["team"])
+    two.settle()
+    assert "wiki" in groups_of(one, "pia")
+    wait(one, two)
+    assert not stays_without_team(one, two)
 
 
 def test_member_leaves_if_overwritten_grant_ends_before_next_poll():
