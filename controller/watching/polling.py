@@ -80,16 +80,23 @@ class LldapPoller:
         self._clock = clock
         self._resync_at = clock.monotonic() + (resync_seconds or math.inf)
         self._failed_at = -math.inf
+        self._longest = shortest
 
     @property
     def interval(self) -> float:
-        """The current number of seconds between two polls, or 0 if polling is switched off."""
-        return poll_interval(
+        """The current number of seconds between two polls, or 0 if polling is switched off.
+
+        The interval at most doubles with each poll or resync, but shrinks at once. A read may have
+        been slow only because it waited behind a burst of writes, and only another read can show
+        that the burst is over.
+        """
+        needed = poll_interval(
             self._connection.read_seconds,
             shortest=self._shortest,
             resync_seconds=self._resync_seconds,
             has_photos=self._connection.photo_bytes > 0,
         )
+        return min(needed, self._longest)
 
     def step(self) -> float:
         """Poll or resync if either is due, and return the seconds until the next read of lldap.
@@ -98,13 +105,16 @@ class LldapPoller:
         read is not repeated before the next one is due, because it may have overloaded lldap.
         """
         now = self._clock.monotonic()
+        doubled = 2 * self.interval
         try:
             if now >= self._resync_at:
                 self._resync_at = now + self._resync_seconds
                 self._connection.refresh()
+                self._longest = doubled
                 self._compare_all()
             elif now >= self._poll_at():
                 self._connection.poll(photos=now >= self._photos_at())
+                self._longest = doubled
         except Exception:
             self._failed_at = self._clock.monotonic()
             raise
