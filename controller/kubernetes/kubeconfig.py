@@ -29,7 +29,7 @@ from urllib3.util import Url
 from controller.configuration.config import ConfigError, mistaken
 from controller.configuration.values import MAX_FILE_BYTES, exists
 from controller.kubernetes.context import Context
-from controller.kubernetes.execplugin import run_plugin
+from controller.kubernetes.execplugin import cluster_info, run_plugin
 from informers.server import Server, TlsContexts, http_url
 
 _LOG = logging.getLogger("controller.cluster")
@@ -227,8 +227,10 @@ def _choose_credentials(user: ConfigNode, cluster: ConfigNode, where: str) -> fl
     if "exec" not in user or has_other:
         user.value.pop("exec", None)
         return math.inf
+    # Read the CA file outside the `try` block, because its absence is not the plugin's fault.
+    info = cluster_info(cluster)
     try:
-        credential = run_plugin(user, cluster)
+        credential = run_plugin(user, info)
     except Exception as error:  # noqa: BLE001 - Any error's text may contain a credential.
         plugin = user["exec"].value
         # Name only the program, because the plugin's arguments may be secret. Also cut off flags

@@ -305,6 +305,40 @@ def test_exec_plugin_inherits_stderr_but_not_piped_stdin(file, tmp_path, capfd):
     assert (prompt, json.loads(info)["spec"]) == ("code 1234", {"interactive": False})
 
 
+@pytest.mark.parametrize("entry", [{}, {"value": None}, {"value": ""}])
+def test_exec_plugin_gets_empty_variable_for_env_entry_without_value(
+    file, tmp_path, monkeypatch, entry
+):
+    monkeypatch.setenv("PROFILE", "inherited")
+    user = plugin(tmp_path, token="t")
+    user["exec"]["env"] = [{"name": "PROFILE", **entry}, {"name": "REGION", "value": "north"}]
+    check = '[ "${PROFILE-unset},$REGION" = ,north ] || exit 1; '
+    user["exec"]["args"][1] = check + user["exec"]["args"][1]
+    assert authorization(file, user) == "Bearer t"
+
+
+def test_exec_plugin_gets_contents_of_ca_file_and_only_its_own_extension(file, tmp_path, capfd):
+    user = plugin(tmp_path, token="t")
+    user["exec"]["provideClusterInfo"] = True
+    user["exec"]["args"][1] = 'echo "$KUBERNETES_EXEC_INFO" >&2; ' + user["exec"]["args"][1]
+    extensions = [
+        {"name": "client.authentication.k8s.io/exec", "extension": {"audience": "a"}},
+        {"name": "another-tool", "extension": {"key": "value"}},
+    ]
+    assert authorization(file, user, extensions=extensions) == "Bearer t"
+    cluster = json.loads(capfd.readouterr().err)["spec"]["cluster"]
+    pem = base64.b64decode(cluster.pop("certificate-authority-data"))
+    assert pem == (tmp_path / "cert.pem").read_bytes()
+    assert cluster == {"server": cluster["server"], "config": {"audience": "a"}}
+
+
+def test_missing_ca_file_is_not_blamed_on_exec_plugin(file, tmp_path):
+    user = plugin(tmp_path, token="t")
+    user["exec"]["provideClusterInfo"] = True
+    with pytest.raises(ConfigError, match=r"certificate of .* is missing"):
+        host_of(kubeconfig(file, "https://127.0.0.1:1", user, **TRUSTED))
+
+
 def test_hanging_exec_plugin_times_out_with_config_error(file, monkeypatch):
     monkeypatch.setattr("controller.kubernetes.execplugin.PLUGIN_SECONDS", 0.05)
     with pytest.raises(ConfigError, match="gave no credentials"):
