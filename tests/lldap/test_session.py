@@ -1,5 +1,6 @@
 """Tests the logins, retries, deadlines and thread safety of `Session`."""
 
+import base64
 import threading
 from concurrent.futures import Future
 from dataclasses import replace
@@ -15,6 +16,8 @@ from lldap import (
     LoginRefused,
     OutcomeUnknown,
 )
+from lldap.classify import REGISTER_FINISH
+from lldap.errors import RegistrationOutdated
 from tests.lldap.crowd import together
 from tests.lldap.session_bed import (
     EXPIRED,
@@ -139,6 +142,27 @@ def test_expired_token_is_still_renewed_after_earlier_forbidden_call():
     for _ in range(2):
         assert session.graphql(*READ) == {"users": []}
     assert len(transport.logins) == 3
+
+
+def test_outdated_registration_after_new_login_does_not_stop_later_renewals_of_the_token():
+    outdated = text_answer("Authentication error: `Please restart the password change`", 401)
+    transport = ScriptedTransport(EXPIRED, outdated, EXPIRED, json_answer({}))
+    session = session_of(transport)
+    with pytest.raises(RegistrationOutdated):
+        session.post(REGISTER_FINISH, {}, authenticated=True, write=True)
+    assert session.post(REGISTER_FINISH, {}, authenticated=True, write=True) == {}
+    assert len(transport.logins) == 3
+
+
+@pytest.mark.parametrize("status", [400, 401, 403, 404, 500])
+def test_session_asks_again_whether_lldap_ends_sessions_after_one_error_status(status):
+    """Only lldap's own refusal of the refresh token would be repeated for the same login."""
+    claims = base64.urlsafe_b64encode(b'{"user": "admin", "refresh_token_hash": 1}').decode()
+    refreshed = json_answer({"token": f"header.{claims}.signature"})
+    transport = ScriptedTransport(text_answer("not now", status), refreshed)
+    session = session_of(transport)
+    assert [session.ends_sessions_itself() for _ in range(2)] == [False, True]
+    assert len(transport.logins) == 1
 
 
 # Threads

@@ -1,5 +1,7 @@
 """Tests the advice for an account that was copied together with its owner attribute."""
 
+from uuid import UUID
+
 import pytest
 
 from tests.support.oneadmin import USER, wait
@@ -52,3 +54,26 @@ def test_copy_can_be_disabled_after_the_advice_and_the_original_is_untouched(cop
     copied.web_ui.set_owner_attr("erik", "")
     copied.must("disable erik --yes --output accounts")
     assert (copied.logs_in("erik"), copied.logs_in("bob")) == (False, True)
+
+
+def test_account_whose_owner_was_replaced_by_object_of_same_name_is_not_called_a_copy(cli_bed):
+    """The LldapUser people/bob that erik's attribute names is an earlier one, with another uid."""
+    uid = cli_bed.bed.get(USER, "bob")["metadata"]["uid"]
+    owner_attr = cli_bed.web_ui.owner_attr("bob")
+    assert uid in owner_attr
+    cli_bed.web_ui.make_user("erik", owner_attr=owner_attr.replace(uid, str(UUID(int=1))))
+    wait(cli_bed.bed)
+    assert "copied" not in cli_bed.must("disable erik --yes", 1)
+
+
+def test_group_that_is_about_to_be_renamed_is_not_called_a_copy(cli_bed):
+    bed = cli_bed.bed
+    bed.group("crew")
+    wait(bed)
+    bed.annotate("LldapGroup", "crew", "paused")
+    wait(bed)
+    bed.merge("LldapGroup", "crew", {"spec": {"displayName": "team"}})
+    bed.apply("LldapGroup", "second", {"displayName": "crew"})
+    wait(bed)
+    assert "That object is renaming its group" in bed.message("LldapGroup", "second")
+    assert "copied" not in cli_bed.run("adopt --output accounts").said
