@@ -8,6 +8,8 @@ of an email address, as in `zoe@$DOMAIN`.
 import re
 from typing import Final
 
+from controller.api.ciphertext import CIPHERTEXT
+
 _NAME: Final = r"[A-Za-z_][A-Za-z0-9_.-]{0,200}+"
 _WORD: Final = "(?i:password|passwd|pass|pwd|pw|secret|token|user|username|name|email|mail|domain)"
 _VARIABLE: Final = rf"(?:[A-Z][A-Z0-9]*(?:_[A-Z0-9]+)+|(?:[A-Za-z]+[_.-])*{_WORD}|[A-Z]+{_WORD})"
@@ -35,15 +37,6 @@ _ANYWHERE: Final = {
         "<no value>",
     ),
     _REFERENCES: (r"<path:[^<>#]{1,500}#[^<>]{1,200}>", r"<SOPS:\w{1,200}:PLACEHOLDER>"),
-    _ENCRYPTED: (
-        # Match values that SOPS or eyaml has encrypted.
-        r"ENC\[(?:AES256_GCM|PKCS7|GPG|KMS),",
-        # `flux build` masks encrypted values as `**SOPS**`, in plain text or in base64.
-        r"\A(?:\*\*SOPS\*\*|KipTT1BTKio=)\Z",
-        r"\$ANSIBLE_VAULT;",
-        r"-----BEGIN (?:AGE ENCRYPTED FILE|PGP MESSAGE)-----",
-        r"\A(?:age-encryption\.org/v1|\x00GITCRYPT|EJ\[1:|vault:v[0-9]+:|U2FsdGVkX1|\{cipher\})",
-    ),
 }
 _WHOLE: Final = {
     _VARIABLES: (
@@ -52,17 +45,11 @@ _WHOLE: Final = {
     ),
     _TEMPLATES: (r"<%=.+%>",),
     _REFERENCES: (r"(?:op|(?:secret)?ref\+[a-z0-9]+)://.+", r"vault:[^\s#]+#\S+"),
-    _ENCRYPTED: (
-        # Match a value that Jasypt has encrypted.
-        r"ENC\([A-Za-z0-9+/=]{16,}\)",
-        # Match a value that kubeseal has encrypted with a key of the default size, 4096 bits.
-        r"Ag[A-D][A-Za-z0-9+/]{680,}=*",
-    ),
 }
 _PATTERNS: Final = {
     what: re.compile("|".join([*_ANYWHERE[what], rf"\A(?:{'|'.join(_WHOLE[what])})\Z"]))
     for what in _ANYWHERE
-}
+} | {_ENCRYPTED: CIPHERTEXT}
 # Only this many leading characters are searched for placeholders. That covers a whole password,
 # and avoids scanning all of a large value such as an image.
 _EXAMINED: Final = 8192

@@ -135,6 +135,28 @@ def test_reset_password_uses_referenced_secret_when_policy_is_initial_only(admin
     assert admin.logs_in("bob", "what the admin chose")
 
 
+@pytest.mark.parametrize("lines", [["password bob"], ["disable bob -y", "enable bob"]])
+def test_advice_for_initial_only_is_a_new_password_in_the_secret_and_a_reset(admin, lines):
+    """A changed Secret alone has no effect, and a reset alone brings back the first password."""
+    admin.bed.secret("own", "the first password", "people")
+    change_bob(admin, spec={"passwordPolicy": "InitialOnly", "passwordSecretRef": {"name": "own"}})
+    *_, (_, _, err) = map(admin.run, lines)
+    assert "Secret people/own. For a new password, put it into that Secret, and run" in err
+    assert "`kubectl lldap reset-password bob" in err
+    admin.bed.secret("own", "the second password", "people")
+    admin.run("reset-password bob --yes")
+    assert admin.logs_in("bob", "the second password")
+
+
+def test_reset_password_keeps_the_password_if_secret_of_initial_only_is_still_encrypted(admin):
+    former = admin.run("reset-password bob --yes").out
+    admin.bed.secret("own", "ENC[AES256_GCM,data:bWFkZSB1cA==,type:str]", "people")
+    change_bob(admin, spec={"passwordPolicy": "InitialOnly", "passwordSecretRef": {"name": "own"}})
+    code, out, err = admin.run("reset-password bob --yes")
+    assert (code, out, admin.logs_in("bob", former)) == (1, "", True)
+    assert "Secret people/own, whose value is still encrypted" in err
+
+
 @pytest.mark.parametrize(
     ("command", "change", "advice"),
     [
