@@ -26,7 +26,10 @@ _RESERVED: Final = "the operator itself uses " + ", ".join(
     (OWNER_ATTRIBUTE, GRANTS_ATTRIBUTE, PASSWORD_ATTRIBUTE, *DELETION_ATTRIBUTES)
 )
 
-_INSTEAD: Final = "lldap cannot change an attribute, create one of another name instead"
+_INSTEAD: Final = (
+    "lldap cannot change an attribute. Either create one of another name, or keep the name: delete "
+    "this object, apply the changed one, and do what its Ready message says"
+)
 
 
 def _flag(name: str, description: str) -> Field:
@@ -50,10 +53,10 @@ _SPEC: Final = Object(
             name="attributeName",
             type=NAME,
             required=True,
-            immutable=_INSTEAD,
+            immutable="lldap cannot rename an attribute, create one of another name instead",
             description=(
                 "Name of the attribute: letters, digits and dashes. lldap keeps it in lower case. "
-                "It cannot be changed."
+                "Only its letter case can be changed."
             ),
         ),
         Field(

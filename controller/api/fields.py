@@ -100,6 +100,15 @@ class Field:
     """
 
     @property
+    def may_change_case(self) -> bool:
+        """Whether the field is immutable, except for the case of the letters A to Z.
+
+        An immutable string without an enum is a name in lldap, which ignores the case of names.
+        CEL cannot lower other letters.
+        """
+        return bool(self.immutable) and isinstance(self.type, String) and not self.type.enum
+
+    @property
     def default_word(self) -> str:
         """The default value as it is written in YAML, or "" if the field has no default."""
         if isinstance(self.default, bool):

@@ -25,7 +25,7 @@ _MEMBERSHIP_SPEC: Final = Object(
             immutable=_INSTEAD,
             description=(
                 "The username in lldap: spec.username (not metadata.name) of an LldapUser in "
-                "this namespace. It cannot be changed."
+                "this namespace. Only its letter case can be changed."
             ),
         ),
         Field(
@@ -35,8 +35,8 @@ _MEMBERSHIP_SPEC: Final = Object(
             immutable=_INSTEAD,
             description=(
                 "The group's name in lldap: spec.displayName (not metadata.name) of an "
-                "LldapGroup that is in this namespace or lists it in allowedNamespaces. It "
-                "cannot be changed."
+                "LldapGroup that is in this namespace or lists it in allowedNamespaces. Only the "
+                "case of the letters A to Z can be changed."
             ),
         ),
         expires_at("When the user leaves the group."),

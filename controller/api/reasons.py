@@ -308,7 +308,9 @@ class Reason(enum.StrEnum):
         "lldap has an attribute of this name with another type or other flags.",
         (
             "Replace the object with one that has another name, or that declares the attribute as "
-            "it is in lldap. lldap cannot change an attribute."
+            "it is in lldap. lldap cannot change an attribute. To keep both the name and the spec, "
+            "delete the attribute in lldap's web UI. The operator then creates it again, and only "
+            "the values that objects enforce come back."
         ),
         (LLDAP_ATTRIBUTE_SCHEMA,),
     )
@@ -355,8 +357,11 @@ class Reason(enum.StrEnum):
     PASSWORD_REJECTED = (
         "PasswordRejected",
         TERMINAL,
-        "The password is empty, longer than 4,096 bytes or not UTF-8. It was not set.",
-        "Put another password into the Secret.",
+        (
+            "The password is empty, longer than 4,096 bytes, not UTF-8, or still encrypted by a "
+            "tool such as SOPS. The account keeps its earlier password."
+        ),
+        "Put another password into the Secret, or let the tool that applies it decrypt it.",
         (LLDAP_USER,),
     )
     LLDAP_UNAVAILABLE = (

@@ -166,6 +166,23 @@ def test_plan_reports_unknown_for_unverifiable_password_or_other_instance(bed):
         assert summary == "no known changes, 1 unknown"
 
 
+def test_plan_accepts_another_letter_case_of_the_username(bed):
+    apply(bed, [user("ida", username="Ida")])
+    assert lines(bed, [user("ida", username="ida")]) == ["nothing to do"]
+
+
+@pytest.mark.parametrize("is_older", [False, True], ids=["0.6.4", "older"])
+def test_plan_of_lock_out_asks_lldap_for_no_further_token(bed, is_older):
+    """lldap stores a token for each request to /auth/refresh."""
+    bed.lldap.is_before_0_6_4 = is_older
+    apply(bed, [MANAGED, password("her password")])
+    bed.clear_logs()
+    assert lines(bed, [MANAGED | {"spec": MANAGED["spec"] | {"disabled": True}}]) != [
+        "nothing to do"
+    ]
+    assert "/auth/refresh" not in {each.call.operation for each in bed.lldap.log}
+
+
 def test_plan_exits_2_with_single_error_on_invalid_input_or_outage(bed):
     apply(bed, [MANAGED, GENERATED, password("her password")])
 
