@@ -41,8 +41,12 @@ def main() -> None:
     name = arguments.of if arguments.plan == PAGE else arguments.plan
     suffix = f"-{arguments.count}" if arguments.count else ""
     file = arguments.results or ROOT / f"build/benchmarks/{name}{suffix}.json"
+    is_whole = name == "targets" and not (arguments.only or arguments.count)
     failed = []
     if arguments.plan != PAGE:
+        if is_whole:
+            # A scenario that this run leaves out must not keep its figures from an earlier run.
+            file.unlink(missing_ok=True)
         # Compile the packages now, or the first contestant's time would include compiling.
         for marker in ROOT.glob("*/__init__.py"):
             if marker.parent.name not in {"tests", "hack"}:
@@ -56,7 +60,7 @@ def main() -> None:
         raise SystemExit(f"failed: {'; '.join(failed)}")
     if not kept.runs and arguments.plan == PAGE:
         parser.error(f"there are no results in {file}")
-    if name == "targets" and (arguments.plan == PAGE or not (arguments.only or arguments.count)):
+    if is_whole or (name == "targets" and arguments.plan == PAGE):
         page.write_pages(ROOT / "docs", kept, arguments.table)
 
 

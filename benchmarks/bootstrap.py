@@ -10,6 +10,7 @@ import json
 import os
 import shutil
 import subprocess
+import sys
 import time
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, ExitStack, contextmanager
@@ -21,7 +22,15 @@ from benchmarks.bare import Connection
 from benchmarks.bed import BUILT_IN, BenchmarkBed, bed
 from benchmarks.lldap_server import LLDAP_SERVERS, LLDAP_URL
 from benchmarks.objects import Object
+from benchmarks.results import Run
 from benchmarks.watch import Watch
+
+NAME = "bootstrap.sh"
+SCENARIOS = ("create all people", "change one person")
+FIGURES = ("bootstrap.sh, seconds", "operator, seconds", "ratio")
+# These environment variables have the paths of bootstrap.sh and of lldap_set_password.
+SCRIPT = "BOOTSTRAP"
+SET_PASSWORD = "SET_PASSWORD"
 
 GROUPS = ("family", "media", "wiki")
 TIMEOUT_SECONDS = 3_600.0
@@ -149,30 +158,41 @@ def measure(
     return seconds
 
 
-def main() -> None:
-    """Measure both tools, and print a table of their times."""
-    parser = argparse.ArgumentParser("benchmarks.bootstrap", description=__doc__)
-    parser.add_argument("--script", type=Path, required=True, help="lldap's bootstrap.sh")
-    parser.add_argument("--set-password", type=Path, required=True, help="lldap_set_password")
-    parser.add_argument("--count", type=int, default=100, help="the number of people")
-    arguments = parser.parse_args()
-    paths = {"BOOTSTRAP": arguments.script, "SET_PASSWORD": arguments.set_password}
-    for variable, path in paths.items():
-        if not path.is_file():
-            parser.error(f"'{path}' is not a file: set {variable}= as in docs/benchmarks.md")
-    if arguments.count < 1:
-        parser.error("the number of people must be at least 1")
+def find_problem() -> str:
+    """Return what the comparison lacks, or "" if it can run."""
+    for variable in (SCRIPT, SET_PASSWORD):
+        if not Path(path := os.environ.get(variable, "")).is_file():
+            return f"'{path}' is not a file: set {variable}= as in docs/benchmarks.md"
     if os.environ.get(LLDAP_URL) or not os.environ.get(LLDAP_SERVERS):
-        parser.error(f"each tool needs a new, real lldap: set {LLDAP_SERVERS}, unset {LLDAP_URL}")
+        return f"each tool needs a new, real lldap: set {LLDAP_SERVERS}, unset {LLDAP_URL}"
     # When it runs as root, the script would install its missing programs without asking.
-    if missing := [name for name in ("curl", "jq", "jo", "kubectl") if not shutil.which(name)]:
-        parser.error(f"install these programs first: {', '.join(missing)}")
-    script = partial(use_script, arguments.script.resolve(), arguments.set_password.resolve())
-    times = [measure(tool, arguments.count) for tool in (script, use_operator)]
-    print("| work | bootstrap.sh, seconds | operator, seconds | ratio |\n|---|---:|---:|---:|")
-    steps = (f"create {arguments.count:,} people", "change one person")
-    for step, theirs, ours in zip(steps, *times, strict=True):
-        print(f"| {step} | {theirs:.1f} | {ours:.1f} | {theirs / ours:.1f} |")
+    missing = [name for name in ("curl", "jq", "jo", "kubectl") if not shutil.which(name)]
+    return f"install these programs first: {', '.join(missing)}" if missing else ""
+
+
+def run(_bed: object, size: int) -> Iterator[Run]:
+    """Measure both tools with `size` people, or say why the comparison is left out."""
+    if problem := find_problem():
+        print(f"{NAME}: left out: {problem}", file=sys.stderr)
+        return
+    paths = (Path(os.environ[each]).resolve() for each in (SCRIPT, SET_PASSWORD))
+    times = [measure(tool, size) for tool in (partial(use_script, *paths), use_operator)]
+    for scenario, theirs, ours in zip(SCENARIOS, *times, strict=True):
+        values = dict(zip(FIGURES, (theirs, ours, theirs / ours), strict=True))
+        yield Run(scenario, "operator", size, values)
+
+
+def main() -> None:
+    """Measure both tools, and print their times."""
+    parser = argparse.ArgumentParser("benchmarks.bootstrap", description=__doc__)
+    parser.add_argument("--count", type=int, default=100, help="the number of people")
+    count = parser.parse_args().count
+    if count < 1:
+        parser.error("the number of people must be at least 1")
+    if problem := find_problem():
+        parser.error(problem)
+    for each in run(None, count):
+        print(f"{each.scenario}:", "; ".join(f"{n} {v:.1f}" for n, v in each.values.items()))
 
 
 if __name__ == "__main__":

@@ -10,6 +10,7 @@ from benchmarks.throughput import PATIENCE, SECONDS_PER_OBJECT
 from benchmarks.watch import Watch
 
 SCENARIO = "memory of users with three groups"
+PEAK = "peak MiB"
 # The operator hashes only a few passwords at a time, so more passwords would need no more memory.
 WITH_PASSWORDS = 50
 
@@ -33,7 +34,7 @@ def run(bed: BenchmarkBed, size: int) -> Iterator[Run]:
     timeout = PATIENCE + memberships * SECONDS_PER_OBJECT
 
     def peak(phase: str, process: contestants.Process) -> Run:
-        return Run(SCENARIO, phase, size, {"peak MiB": process.memory()})
+        return Run(SCENARIO, phase, size, {PEAK: process.memory()})
 
     with (
         Watch(bed.api, namespace, "LldapUser", expected=size) as seen,

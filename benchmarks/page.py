@@ -5,10 +5,13 @@ from pathlib import Path
 
 from benchmarks import (
     access,
+    bootstrap,
+    deletions,
     growth,
     guest,
     leavers,
     lockouts,
+    memory,
     moves,
     photos,
     planning,
@@ -25,6 +28,7 @@ from benchmarks.throughput import DELETED_USERS, NEW_USERS, WITH_GROUPS, WITH_PA
 
 BEGIN = "<!-- {}: begin (written by make bench-targets) -->"
 END = "<!-- {}: end -->"
+NOT_MEASURED = "This run did not measure these figures."
 
 _COSTS = ("seconds", "CPU s", "peak MiB")
 _WITH_RANGE = ("seconds", "CPU s")
@@ -41,6 +45,7 @@ _TIMED = (
 )
 _PER_USER = ("reconciles per object", "lldap calls per object", "API calls per object")
 _WAITS = (waits.AT_START, waits.LATER, waits.RESTART, waits.POLL, waits.UNDONE, waits.PEAK)
+_DELETIONS = (deletions.SECONDS, *deletions.COSTS)
 _LOCK_OUTS = (lockouts.LOGIN, lockouts.SECONDS, lockouts.WAIT)
 _LEAVERS = (
     lockouts.LOGIN,
@@ -86,12 +91,15 @@ def write_pages(docs: Path, kept: Kept, only: Collection[str] = ()) -> None:
         docs / "performance.md",
         only,
         speed=_table([row for row in of(*_TIMED) if row not in baselines], _COSTS, kept.runs),
+        memory=_table(of(memory.SCENARIO), (memory.PEAK,)),
     )
     _replace_tables(
         docs / "benchmarks.md",
         only,
         baselines=_table(baselines, _COSTS, kept.runs),
         requests=_table(own(*_COMPARED), _PER_USER),
+        bootstrap=_table(of(*bootstrap.SCENARIOS), bootstrap.FIGURES),
+        deletions=_table(own(deletions.LONE, *deletions.BATCHES), _DELETIONS),
         change=_table(changes, ("p50 ms", "p99 ms")),
         waits=_table(own(*waits.SCENARIOS), _WAITS),
         idle=_idle_table(of(*_IDLE)),
@@ -132,12 +140,15 @@ def target_table(runs: Sequence[Run]) -> Iterator[str]:
 
 
 def _table(rows: Sequence[Run], names: Sequence[str], runs: Sequence[Run] = ()) -> Iterator[str]:
+    rows = [row for row in rows if row.values.keys() & set(names)]
+    if not rows:
+        yield NOT_MEASURED
+        return
     yield f"| work | users | {' | '.join(names)} |"
     yield f"|---|---:|{'---:|' * len(names)}"
     for row in rows:
         values = [_cell(row, name, runs) for name in names]
-        if any(values):
-            yield f"| {_label(row)} | {row.size:,} | {' | '.join(values)} |"
+        yield f"| {_label(row)} | {row.size:,} | {' | '.join(values)} |"
 
 
 def _cell(row: Run, name: str, runs: Sequence[Run]) -> str:

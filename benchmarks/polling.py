@@ -8,6 +8,7 @@ from benchmarks.bare import LldapConnection
 from benchmarks.bed import BenchmarkBed
 from benchmarks.contestants import CALLS, Process, cpu_seconds
 from benchmarks.growth import settle
+from benchmarks.lldap_server import ROOT
 from benchmarks.results import Run
 from benchmarks.seeding import seed_users
 from benchmarks.settled import RECONCILES, UPDATE_USER
@@ -22,6 +23,7 @@ IDLE_PHOTOS = "idle, photos of 2 MB"
 
 CHANGES = 3
 ASK_SECONDS = 0.25
+POLL_SECONDS = 15.0
 RESYNC_SECONDS = 600.0
 SHORT_IDLE_SECONDS = 120.0
 INTERVAL = "lldap_operator_poll_interval_seconds"
@@ -100,27 +102,31 @@ def _work(found: dict[str, float]) -> float:
 def idle(scenario: str, bed: BenchmarkBed, size: int) -> Iterator[Run]:
     """Measure the calls and CPU time of an idle operator.
 
-    The large scenarios last for a whole resync period, and also measure the last release.
+    The large scenarios last for two resync periods, and also measure the last release. The first
+    period is reported on its own, because the poll interval grows step by step during it.
     """
     bed.clean_lldap()
     namespace = bed.namespace()
     names = bed.names(size)
     seed_users(bed, namespace, names)
-    seconds = SHORT_IDLE_SECONDS if scenario == IDLE else RESYNC_SECONDS
     if scenario == IDLE_PHOTOS:
         photos.upload(bed, names)
-    starts: dict[str, contestants.Start] = {"operator": contestants.operator}
+    trees = {"operator": ROOT}
+    periods = {scenario: SHORT_IDLE_SECONDS}
     if scenario != IDLE:
-        starts[release.NAME] = contestants.released_operator
-    for contestant, start in starts.items():
-        with start(bed, namespace, "users") as process:
+        trees = release.trees()
+        periods = dict.fromkeys((f"{scenario}, after the start", scenario), RESYNC_SECONDS)
+    for contestant, tree in trees.items():
+        with contestants.operator(bed, namespace, "users", tree=tree) as process:
             settled.wait_until_settled(bed, process, size)
-            yield Run(scenario, contestant, size, _rest(bed, process, seconds))
+            for period, seconds in periods.items():
+                yield Run(period, contestant, size, _rest(bed, process, seconds))
 
 
 def _rest(bed: BenchmarkBed, process: Process, seconds: float) -> dict[str, float]:
     before = contestants.metrics(bed)
     began = process.sample()
+    reads = len(process.reads())
     lldap = cpu_seconds(bed.server.pid)
     time.sleep(seconds)
     process.wait_until_idle(settled.LISTING_SECONDS)
@@ -130,6 +136,7 @@ def _rest(bed: BenchmarkBed, process: Process, seconds: float) -> dict[str, floa
     seconds = ended.time - began.time
     calls = contestants.total(after, CALLS) - contestants.total(before, CALLS)
     values = {
+        "full reads of lldap": len(process.reads()) - reads,
         "lldap calls a minute": calls / seconds * 60,
         "millicores": (ended.cpu - began.cpu) / seconds * 1000,
     }

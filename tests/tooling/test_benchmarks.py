@@ -1,5 +1,6 @@
 """Tests that the benchmarks run and report their results correctly. No test checks speed."""
 
+import re
 import shutil
 import time
 from contextlib import nullcontext
@@ -10,6 +11,7 @@ import pytest
 from benchmarks import __main__ as cli
 from benchmarks import (
     bare,
+    bootstrap,
     deletions,
     growth,
     guest,
@@ -56,7 +58,7 @@ def test_target_table_shows_whether_each_performance_target_is_met():
 
 
 def test_target_table_is_left_out_if_the_runs_measure_no_target():
-    runs = [Run(memory.SCENARIO, "creation", 9000, {"peak MiB": 319})]
+    runs = [Run(growth.INCLUDING, "operator", 300, {"join CPU s": 3})]
     assert list(page.target_table(runs)) == []
 
 
@@ -71,11 +73,46 @@ def test_write_pages_puts_each_result_on_a_single_page_and_removes_old_results(t
 
     full, empty = written(RUNS), written([])
     assert "## Polling" in empty[0]
-    assert full[0] - empty[0] == {"| new users | 1,000 | 10 | 4 |  |"}
-    assert full[1] - empty[1] == {
+    assert page.NOT_MEASURED in empty[0] & empty[1]
+    header = {"| work | users | seconds | CPU s | peak MiB |", "|---|---:|---:|---:|---:|"}
+    assert full[0] - empty[0] - header == {"| new users | 1,000 | 10 | 4 |  |"}
+    assert full[1] - empty[1] - header == {
         "| new users: kopf | 1,000 | 11 | 5 |  |",
         f"| {guest.REFUSED} | {guest.LOGINS} | 35,000 |",
     }
+
+
+def test_write_pages_replaces_every_table_of_measurements(tmp_path):
+    """Only the planning estimates for memory stand in a table of numbers that no run writes."""
+    for name in ("performance.md", "benchmarks.md"):
+        shutil.copy(ROOT / "docs" / name, tmp_path)
+    page.write_pages(tmp_path, Kept({}, []))
+    text = "".join(each.read_text() for each in tmp_path.iterdir())
+    assert re.findall(r"^\| (.*) \| [\d,.]+(?: MiB)? \|$", text, re.MULTILINE) == [
+        "the process",
+        "each 1,000 users",
+        "each 1,000 names in `spec.groups`",
+        "setting passwords, while it lasts",
+    ]
+
+
+def test_whole_run_of_targets_writes_no_figure_of_an_earlier_run(monkeypatch, tmp_path):
+    file = tmp_path / "kept.json"
+    Kept({}, RUNS).write(file)
+    written = []
+    monkeypatch.setattr(cli, "measure", lambda *_: [])
+    monkeypatch.setattr(cli.compileall, "compile_dir", lambda *_, **__: None)
+    monkeypatch.setattr(page, "write_pages", lambda _docs, kept, _only: written.append(kept.runs))
+    for words in (["page"], ["targets", "--only=photos"], ["targets"]):
+        monkeypatch.setattr("sys.argv", ["benchmarks", *words, f"--results={file}"])
+        cli.main()
+    assert written == [RUNS, []]
+
+
+def test_comparison_with_bootstrap_script_is_left_out_without_its_path(monkeypatch, capsys):
+    monkeypatch.delenv(bootstrap.SCRIPT, raising=False)
+    assert list(bootstrap.run(None, 20)) == []
+    assert "left out: '' is not a file: set BOOTSTRAP=" in capsys.readouterr().err
 
 
 def test_write_pages_leaves_the_other_tables_if_one_table_is_named(tmp_path):
