@@ -309,8 +309,8 @@ class Reason(enum.StrEnum):
         (
             "Replace the object with one that has another name, or that declares the attribute as "
             "it is in lldap. lldap cannot change an attribute. To keep both the name and the spec, "
-            "delete the attribute in lldap's web UI. The operator then creates it again, and only "
-            "the values that objects enforce come back."
+            "delete the attribute in lldap's web UI. The operator then creates it again, but every "
+            "value that no object enforces is lost."
         ),
         (LLDAP_ATTRIBUTE_SCHEMA,),
     )

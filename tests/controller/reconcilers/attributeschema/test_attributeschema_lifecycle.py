@@ -34,7 +34,7 @@ def test_advised_steps_make_attribute_visible_under_same_name_with_the_declared_
     bed.until(lambda: bed.ready(KIND, NAME) == ("False", "SchemaMismatch"))
     message = bed.message(KIND, NAME)
     assert 'To keep the name, click Delete beside department under "User schema"' in message
-    assert message.endswith("only the values that objects enforce come back")
+    assert message.endswith("every value that no object enforces is lost")
     log_in(bed.lldap).data('mutation {deleteUserAttribute(name: "department") {ok}}')
     bed.clock.advance(15)
     bed.until(lambda: "department" in directory.user("ann").attributes, 10)
