@@ -152,6 +152,10 @@ class Metrics:
             "Accounts that are disabled, expired or past their deletion delay, and that the "
             "operator has not locked out yet.",
         )
+        self.expiring_accounts = families.gauge(
+            "lldap_operator_expiring_accounts",
+            "Enabled accounts that expire within seven days; `doctor` names them.",
+        )
         self.left_in_lldap = families.counter(
             "lldap_operator_left_in_lldap_total",
             "Deleted objects whose account or group stays in lldap because the operator may "

@@ -47,6 +47,9 @@ patches:
         from: /spec/groups/2/rules/3/annotations/runbook
         path: /spec/groups/2/rules/3/annotations/runbook_url
       - op: copy
+        from: /spec/groups/2/rules/4/annotations/runbook
+        path: /spec/groups/2/rules/4/annotations/runbook_url
+      - op: copy
         from: /spec/groups/3/rules/0/annotations/runbook
         path: /spec/groups/3/rules/0/annotations/runbook_url
       - op: copy

@@ -190,6 +190,16 @@ tests:
       - eval_time: 10m
         expr: 'ALERTS{alertname="LldapOperatorLeftInLldap", alertstate="firing"}'
         exp_samples: [{labels: 'ALERTS{alertname="LldapOperatorLeftInLldap", alertstate="firing", severity="info", namespace="o", kind="LldapUser", reason="ProtectedAccount"}', value: 1}]
+  - name: three accounts come within seven days of their expiry
+    interval: 1m
+    input_series:
+      - {series: 'lldap_operator_expiring_accounts{namespace="o", pod="a"}', values: 0x5 3x30}
+      - {series: 'lldap_operator_expiring_accounts{namespace="o", pod="b"}', values: 0x5 3x30}
+    promql_expr_test:
+      - {eval_time: 20m, expr: 'ALERTS{alertname="LldapOperatorAccountsExpireSoon", alertstate="firing"}', exp_samples: []}
+      - eval_time: 22m
+        expr: 'ALERTS{alertname="LldapOperatorAccountsExpireSoon", alertstate="firing"}'
+        exp_samples: [{labels: 'ALERTS{alertname="LldapOperatorAccountsExpireSoon", alertstate="firing", severity="info", namespace="o"}', value: 1}]
   - name: marks of objects that are gone
     interval: 1m
     input_series:

@@ -150,6 +150,15 @@ spec:
             summary: A built-in group of lldap has a new member that no object manages.
             description: "There are {{ $value }} such accounts. kubectl lldap access --undeclared names them."
             runbook: docs/run/runbooks/LldapOperatorUndeclaredAdmin.md
+        - alert: LldapOperatorAccountsExpireSoon
+          expr: max by (namespace) (lldap_operator_expiring_accounts) > 0
+          for: 15m
+          labels:
+            severity: info
+          annotations:
+            summary: "{{ $value }} accounts expire within seven days."
+            description: An expiry destroys the password, so extend an account before its time. kubectl lldap doctor names them.
+            runbook: docs/run/runbooks/LldapOperatorAccountsExpireSoon.md
     - name: lldap-operator-objects
       rules:
         - alert: LldapOperatorObjectsNotReady
