@@ -5,6 +5,7 @@ It also builds the command lines that their messages recommend.
 
 import argparse
 import functools
+import sys
 from collections.abc import Callable, Iterable
 from typing import Final, TypeVar
 
@@ -81,6 +82,23 @@ def _report(error: RefusedError | ApiFailure) -> int:
         )
     complain(printable(f"a request to the cluster failed: {error}. {advice}"))
     return ERROR
+
+
+def ask_to_continue(servers: Servers) -> None:
+    """Ask on the terminal whether to do what the command has announced, unless --yes was given.
+
+    Raises RefusedError if the caller declines or has no terminal.
+    """
+    if servers.flags["yes"]:
+        return
+    if sys.stdin is None or not sys.stdin.isatty():
+        raise RefusedError("nothing was changed: there is no terminal to ask on. Add --yes")
+    with servers.prompting():
+        sys.stderr.write("Continue? [y/N] ")
+        sys.stderr.flush()
+        answer = sys.stdin.readline()
+    if answer.strip().lower() not in {"y", "yes"}:
+        raise RefusedError("nothing was changed")
 
 
 def command_for(command: str, *users: Resource) -> str:

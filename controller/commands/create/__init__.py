@@ -7,6 +7,11 @@ For `create user alice --email alice@example.org --output accounts`, manifests.p
 LldapUser from the flags, and target.py reads the folder, the cluster and lldap. If taken.py finds
 the name or address there, the command refuses to continue. Otherwise it writes the file, and
 groups.py checks the user's groups. application.py says what an application would still lack. With
-`--from-csv`, rows.py makes the same checks for every row before any file is written. Read
-command.py first.
+`--from-csv`, rows.py makes the same checks for every row before any file is written.
+
+A person is *declared* if the folder or the cluster has an LldapUser with the row's username
+(declared.py). changes.py compares such a row with the LldapUser. With `--update`, update.py then
+edits the person's file. Without it, the differences are only named in a note.
+
+Read command.py first.
 """

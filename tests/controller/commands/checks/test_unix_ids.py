@@ -1,4 +1,4 @@
-"""Tests that `validate`, `plan` and `doctor` warn when accounts or groups share a Unix id."""
+"""Tests that `validate`, `plan` and `doctor` warn of Unix ids that are shared or too low."""
 
 import pytest
 
@@ -37,6 +37,18 @@ def test_plan_warns_of_uidnumber_shared_with_disabled_or_recycle_bin_account():
     assert "warning: a (in the recycle bin), b (disabled), c have the same uidnumber" in said
     assert plan(bed, SCHEMAS)[0] == 0
     assert "the same" not in plan(bed, [user("b", disabled=True, **numbers(uidnumber="5002"))])[1]
+
+
+def test_validate_and_plan_warn_of_uidnumber_below_1000_but_not_of_such_a_gidnumber():
+    values = {"a": "0", "b": "999", "c": "1000"}
+    objects = [*SCHEMAS, group("e", **numbers(gidnumber="100"))]
+    objects += [user(name, **numbers(uidnumber=text)) for name, text in values.items()]
+    code, lines = validate(objects, "--allow-external")
+    root, system = (each for each in lines if "warning:" in each)
+    assert code == 0
+    assert "default/a: spec.attributes[0]: a uidnumber below 1000 " in root
+    assert "default/b: " in system
+    assert "warning: a, b: a uidnumber below 1000 " in plan(Bed(), objects)[1]
 
 
 @pytest.mark.slow

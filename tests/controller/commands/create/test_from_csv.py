@@ -2,23 +2,13 @@
 
 import io
 import json
-from pathlib import Path
 from unittest.mock import patch
 
 import pytest
 import yaml
 
+from tests.controller.commands.create.lists import CREATE, files, save
 from tests.support.oneadmin import PAST_THE_DELAY, USER, wait
-
-CREATE = "create user --from-csv people.csv --output accounts"
-
-
-def save(*lines):
-    Path("people.csv").write_text("\r\n".join(lines), encoding="utf-8-sig")
-
-
-def files(admin):
-    return {path: path.read_bytes() for path in admin.folder.rglob("*.yaml")}
 
 
 def printed(admin, text, flags=""):
@@ -197,10 +187,10 @@ def test_notes_name_existing_people_whose_rows_have_changed(cli_bed, flags):
     assert (code, out) == (0, "")
     _, groups, expiry, others, leavers, count = err.splitlines()
     assert ":3: f exists already" in groups
-    assert 'has other groups ("chess" in place of "family"). ' in groups
-    assert "has another expiry (none in place of 2040-06-30). " in expiry
+    assert '(groups "family" -> "chess"). To change the manifest, add --update' in groups
+    assert '(expiresAt "2040-06-30" -> none). ' in expiry
     assert others.endswith("they exist already: e")
-    assert "stay enabled: H. " in leavers
+    assert "stay enabled: H. To lock them out, add --update" in leavers
     assert count == "# 0 new users, 5 skipped"
     assert "although" not in printed(cli_bed, "f,f@b.example", flags).err
 
@@ -211,6 +201,7 @@ def test_changed_address_is_named_and_no_second_account_is_advised(cli_bed, flag
     assert (code, out, "Choose another" in err) == (1, "", False)
     assert 'address of bob differs: the row has "robert@example.org", but ' in err
     assert 'has "bob@by-hand.example". If this is the same person, correct the row' in err
+    assert "To let the list change the manifest, add --update" in err
 
 
 def test_notes_name_every_new_person_with_an_expiry_under_the_column_that_gave_it(cli_bed):

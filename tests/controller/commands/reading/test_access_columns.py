@@ -77,7 +77,7 @@ def expiries(listed):
 def test_export_gives_the_active_people_with_their_expiries(read, system):
     listed = read(EXPORTS[system])
     assert expiries(listed) == {"ann": None} | ({"cat": END} if "cat@" in EXPORTS[system] else {})
-    assert [*listed.inactive.values()] == ["bob"]
+    assert [each.username for each in listed.inactive] == ["bob"]
 
 
 @pytest.mark.parametrize(
