@@ -20,7 +20,7 @@ from tests.support.manifestfiles import schema
 NAMES = ("ann", "ben", "no", "007")
 PAST = "2020-01-31"
 GROUPS = st.lists(st.sampled_from(["staff", "on", "a: b", "Zoë's", "lldap_admin"]), unique=True)
-TEXTS = st.sampled_from(["Lee", "O'Neil", "null", "1e3", "Müller, Jr.", '"x" #1', "- a", "李"])
+TEXTS = st.sampled_from(["Lee", "O'Neil", "null", "0123", "Müller, Jr.", '"x" #1', "- a", "李"])
 KEYS = st.lists(TEXTS, unique=True, min_size=1, max_size=3)
 SPECS = st.fixed_dictionaries(
     {"passwordPolicy": st.just("Ignore")},
