@@ -9,7 +9,7 @@ linux-test: $(STAMP) ## test the Linux guide with Debian's SSSD, nslcd and sshd,
 applications-test: $(STAMP) ## test the recipes for Gitea, Postfix and Dovecot (needs the same as linux-test, and micromamba)
 	$(BIN)/python -m tests.e2e.linux applications
 
-cluster-test: $(STAMP) ## test the operator as Pods, from install to uninstall; CLUSTER= or KUBECONFIG=, USERS=, STEPS=, ONLY=readme, teams, protections, recovery, older or small (needs pipx)
+cluster-test: $(STAMP) ## test the operator as Pods, from install to uninstall; CLUSTER= or KUBECONFIG=, USERS=, STEPS=, ONLY=readme, teams, protections, recovery, older, lockouts or small (needs pipx)
 	$(BIN)/python -m tests.e2e.cluster
 
 gitops-test: $(STAMP) ## test the GitOps guide with a real Argo CD in a network namespace; KUSTOMIZE_CONTROLLER=PATH adds Flux, ONLY= (needs Linux, micromamba, KUBEBUILDER_ASSETS, LLDAP_SERVERS)
