@@ -115,6 +115,20 @@ def test_comparison_with_bootstrap_script_is_left_out_without_its_path(monkeypat
     assert "left out: '' is not a file: set BOOTSTRAP=" in capsys.readouterr().err
 
 
+def test_comparison_with_bootstrap_script_fills_its_table(monkeypatch, tmp_path):
+    for name in ("performance.md", "benchmarks.md"):
+        shutil.copy(ROOT / "docs" / name, tmp_path)
+    for variable in (bootstrap.SCRIPT, bootstrap.SET_PASSWORD):
+        monkeypatch.setenv(variable, str(tmp_path))
+    monkeypatch.setattr(bootstrap, "find_problem", str)
+    monkeypatch.setattr(
+        bootstrap, "measure", lambda tool, _: [8, 2] if tool is bootstrap.use_operator else [80, 60]
+    )
+    page.write_pages(tmp_path, Kept({}, list(bootstrap.run(None, 20))))
+    rows = "| create all people | 20 | 80 | 8 | 10 |\n| change one person | 20 | 60 | 2 | 30 |"
+    assert rows in (tmp_path / "benchmarks.md").read_text()
+
+
 def test_write_pages_leaves_the_other_tables_if_one_table_is_named(tmp_path):
     for name in ("performance.md", "benchmarks.md"):
         shutil.copy(ROOT / "docs" / name, tmp_path)
