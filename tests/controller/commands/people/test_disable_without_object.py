@@ -152,7 +152,7 @@ def test_disable_advises_working_command_if_invited_lldapuser_says_protected_acc
     assert_stays_locked_out_without_object_in_auth(cli_bed)
 
 
-def test_disable_advises_working_step_if_owning_lldapuser_says_protected_account(cli_bed):
+def test_disable_locks_out_an_admin_whose_lldapuser_says_protected_account(cli_bed):
     bed = cli_bed.bed
     bed.secret("walt", "the first password", "auth")
     reference = {"name": "walt", "key": "password"}
@@ -163,9 +163,7 @@ def test_disable_advises_working_step_if_owning_lldapuser_says_protected_account
     bed.secret("walt", "the second password", "auth")
     wait(bed, 700)
     assert bed.ready(USER, "walt", "auth") == ("False", "ProtectedAccount")
-    assert "remove it from the group in lldap" in cli_bed.must("disable walt --yes", code=1)
-    cli_bed.web_ui.remove("walt", "lldap_admin")
-    wait(bed)
+    assert "walt is an admin" in cli_bed.must("disable walt --yes")
     assert bed.ready(USER, "walt", "auth")[1] == "Disabled"
     assert bed.login("walt", "the first password") != 200
 

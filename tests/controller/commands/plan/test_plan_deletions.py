@@ -22,6 +22,11 @@ from tests.support.planning import apply, lines, plan, report
 
 LABELS = {"labels": {"app": "people"}}
 ALICE, BOB = (user(name, "team-a", LABELS) for name in ("alice", "bob"))
+# The objects of `synced` belong to Flux.
+PRUNED = (
+    "move to the recycle bin, and then delete the account; it leaves its declared groups at once; "
+    "its password is destroyed after 5 minutes"
+)
 
 
 @pytest.fixture
@@ -50,9 +55,7 @@ def test_prune_lists_unmatched_objects_as_possible_deletions_if_manifest_name_ha
 def test_prune_treats_label_with_variable_as_matching_selector(synced):
     alice = user("alice", None, {"labels": {"app": "${APP}"}})
     found = lines(synced, [alice], "--prune", "-l", "app=people")
-    assert [line for line in found if line[0] == "-"] == [
-        "- bob delete the account; its password is destroyed at once"
-    ]
+    assert [line for line in found if line[0] == "-"] == [f"- bob {PRUNED}"]
 
 
 @pytest.mark.parametrize("name", ["poeple", "wiki"])
@@ -74,10 +77,7 @@ def test_plan_exits_2_when_selector_matches_no_manifest(synced, flags):
 
 def test_prune_deletes_all_selected_objects_when_only_unselected_manifests_remain(synced):
     found = lines(synced, [user("wiki")], "--prune", "--selector=app=people")
-    assert found[:2] == [
-        "- alice delete the account; its password is destroyed at once",
-        "- bob delete the account; its password is destroyed at once",
-    ]
+    assert found[:2] == [f"- alice {PRUNED}", f"- bob {PRUNED}"]
 
 
 @pytest.mark.parametrize("flags", [[], [f"-l{FLUX}/name=people"]])

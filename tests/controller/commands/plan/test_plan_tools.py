@@ -137,7 +137,7 @@ def test_prune_spares_flux_objects_with_prune_disabled_or_from_other_kustomizati
     appliers.flux(bed, user("wiki"), "wiki")
     bed.run(3)
     change, unknown, _ = lines(bed, [user("ida")], "--prune")
-    assert change == "- gone delete the account; its password is destroyed at once"
+    assert change.startswith("- gone move to the recycle bin, and then delete the account;")
     assert "LldapUser team-a/wiki would be pruned" in unknown
     assert "Flux Kustomization flux-system/wiki" in unknown
 

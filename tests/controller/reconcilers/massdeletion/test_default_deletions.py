@@ -653,10 +653,10 @@ def test_plan_predicts_the_real_deletion(count, steps, fate):
     assert fates(bed, names[:count]) == fate * count
 
 
-def test_doctor_says_that_only_a_mass_deletion_can_be_undone():
+def test_doctor_says_which_deletions_can_be_undone():
     bed, _ = firm(1)
     said = " ".join(run_on(bed, "doctor").said.split())
-    assert "undone within 5 minutes. Only a mass deletion can be undone" in said
+    assert "5 minutes. Only a mass deletion, or one by Argo CD or Flux, can be undone" in said
 
 
 def test_dry_run_of_a_long_prune_reads_lldap_only_after_the_wait():
