@@ -401,21 +401,23 @@ def test_duplicate_group_object_does_not_let_tenant_join_existing_group(name):
     assert others(bed, ()) == before
 
 
-def test_forged_status_grant_does_not_let_tenant_disable_admin_account():
+def test_forged_status_grant_does_not_give_the_admin_group_back_after_a_lock_out():
     bed = world(Adoption.IF_UNPRIVILEGED)
     directory = Directory(bed)
     bed.user("boss")
     bed.settle()
     directory.add("boss", "lldap_admin")
-    before = directory.user("boss")
     grant = f'groups 1 {directory.group_uuid("lldap_admin")} given shared {TENANT} - - "x"'
     seal = bed.get("LldapUser", "boss")["status"]["seal"]
     bed.forge("LldapUser", "boss", {"grants": [grant], "grantsSeal": seal})
     bed.user("boss", disabled=True)
     bed.start()
     bed.settle()
-    assert bed.ready("LldapUser", "boss") == ("False", "ProtectedAccount")
-    assert directory.user("boss") == before
+    assert bed.ready("LldapUser", "boss") == ("True", "Disabled")
+    bed.user("boss")
+    bed.settle()
+    assert bed.ready("LldapUser", "boss") == ("True", "Verified")
+    assert "boss" not in directory.members("lldap_admin")
 
 
 def test_secret_template_cannot_override_account_annotation():

@@ -5,7 +5,7 @@ import json
 
 import pytest
 
-from controller.access.privileges import count_undeclared_privileged
+from controller.access.undeclared import count_undeclared_privileged
 from controller.api.names import GRANTS_ATTRIBUTE
 from tests.support.bed import Bed
 from tests.support.directory import Directory, owner_attr
