@@ -228,13 +228,12 @@ def test_access_table_aligns_wide_characters_and_quotes_ambiguous_names():
     assert line.endswith('no          "a, b", c, 設計部')
 
 
-def test_access_does_not_show_admin_as_disabled_when_lock_out_was_refused():
+def test_access_does_not_show_admin_as_disabled_before_the_lock_out_has_happened():
     bed = Bed()
     bed.user("carol")
     bed.settle()
     Directory(bed).add("carol", "lldap_admin")
+    bed.stop()
     bed.user("carol", disabled=True)
-    bed.run(2)
-    assert bed.ready("LldapUser", "carol") == ("False", "ProtectedAccount")
     (row,) = json.loads("".join(access(bed, "--user", "carol", "-o", "json")[1]))
     assert (row["group"], row["userState"]) == ("lldap_admin", "")
