@@ -145,6 +145,8 @@ def compare(bed, sync, objects, *flags):
     before, said = observe(bed), report(bed, objects, *flags)
     sync()
     bed.settle_deletions()
+    # The account of an object of Flux or Argo CD is deleted after five minutes in the recycle bin.
+    bed.run(360, step=120)
     done = set(happened(before, observe(bed)))
     assert set(foreseen(said)) == done
     assert (said["blocked"], plan(bed, objects, *flags)[0]) == ([], 0)
