@@ -77,8 +77,7 @@ def _removal(
     if new and (now := recycle_state(new)) and now.held and not (state and state.held):
         steps += [HELD, describe_loss(old, members, "then")]
     elif not state:
-        delay = settings.delay_seconds(in_bin=new is not None)
-        delay += settings.shortest_mass_delay_seconds if is_brief else 0
+        delay = settings.seconds_until_loss(in_bin=new is not None, is_brief=is_brief)
         steps.append(
             describe_loss(old, members, f"after {duration(delay)}" if delay else "at once")
         )

@@ -45,7 +45,7 @@ class UnsettledError(Exception):
     """The simulated operator was still busy when it reached the limit on rounds or reconciles."""
 
 
-class _Warnings(EventRecorder):
+class _PlanEvents(EventRecorder):
     """An event recorder that collects Warning events for the plan instead of sending them.
 
     It ignores the events for failed reconciles, because the plan lists those objects as blocked. It
@@ -75,7 +75,7 @@ class Simulation:
     def __init__(self, sources: Sources, cluster: ClusterCopy, clock: PlanClock) -> None:
         known = (each["spec"]["username"] for each in cluster.objects[LLDAP_USER.kind].values())
         directory = Client(sources.session, ids_first=True).read_directory(known)
-        events = _Warnings()
+        events = _PlanEvents()
         self.before = snapshot_of(directory)
         self.lldap = LldapCopy(sources.session, directory, clock)
         self.passwords = PasswordsCopy(sources.passwords, self.lldap)
