@@ -4,7 +4,7 @@ from controller.ownership.entries import Entry, is_disabled_address
 from lldap import User
 
 DECLARED_GROUPS_END = "it leaves its declared groups at once"
-"""What happens first to an account that stays in the recycle bin for only five minutes."""
+"""The phrase with which previews describe the start of an account's brief stay in the bin."""
 
 
 def describe_loss(entry: Entry, members: int, when: str) -> str:
