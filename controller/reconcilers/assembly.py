@@ -103,6 +103,7 @@ class Reconcilers:
             candidates=RestoreCandidates(
                 settings=deps.settings,
                 cache=deps.cache,
+                cache_view=access.cache_view,
                 ownership=deps.ownership,
                 live_successors=entry.deletion.live_successors,
             ),

@@ -4,9 +4,12 @@ The sweeper looks for such an object before it begins the entry's lock-out, and 
 deletes the entry. If it finds one, that step waits.
 """
 
+from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
 
+from controller.access.cacheview import CacheView
+from controller.access.privileges import may_write
 from controller.api import LLDAP_GROUP
 from controller.configuration.settings import Settings
 from controller.harness import Resource
@@ -31,6 +34,7 @@ class RestoreCandidates:
 
     settings: Settings
     cache: Cache
+    cache_view: Callable[[], CacheView]
     ownership: Ownership
     live_successors: LiveSuccessors
 
@@ -58,14 +62,18 @@ class RestoreCandidates:
         """Return whether the object must be ignored when looking for one that restores the entry.
 
         An LldapUser with another e-mail address seems to be for another person. Such an object
-        delays the account's final deletion, but not its lock-out. It delays nothing for a brief
-        entry, whose deletion was meant to be final.
+        delays the account's final deletion, but not its lock-out. A brief entry's deletion was
+        meant to be final, so it waits neither for such an object, nor for an object whose restore
+        the protection of built-in groups refuses.
         """
         ownership = self.ownership
         if not ownership.may_restore(resource, entry, state):
             return True
+        is_brief = state.is_brief(self.settings)
+        if is_brief and not may_write(self.cache_view(), resource.namespace, entry):
+            return True
         is_own = ownership.has_signed_status(resource, entry.uuid)
-        is_awaited = for_deletion and not state.is_brief(self.settings)
+        is_awaited = for_deletion and not is_brief
         return not (is_awaited or is_own) and is_other_person(resource, entry)
 
     def has_live(self, entry: Entry, state: RecycleState, overdue_seconds: float) -> bool:
