@@ -76,9 +76,9 @@ def _report(error: RefusedError | ApiFailure) -> int:
     advice = "Check with `kubectl version`"
     if is_forbidden(error):
         advice = (
-            "Name the object's namespace with -n. You need the ClusterRole "
-            "lldap-operator-help-desk of deploy/plugin-role there, with which you can take over "
-            "every account of that namespace, an admin's too"
+            "Name the object's namespace with -n. If that is refused too, you need the "
+            "ClusterRole lldap-operator-help-desk of deploy/plugin-role there, with which you can "
+            "take over every account of that namespace, an admin's too"
         )
     complain(printable(f"a request to the cluster failed: {error}. {advice}"))
     return ERROR
