@@ -80,3 +80,35 @@ def test_previous_release_finishes_or_restores_an_entry_in_its_five_minutes(runn
             old.user("ann")
         work(old)
     assert (Directory(bed).has_user("ann") and Directory(bed).uuid("ann") == uuid) == returns
+
+
+@pytest.mark.parametrize("cause", ["disabled", "inherited", "deleting"])
+def test_admin_keeps_access_after_the_first_step_of_the_upgrade_page(running, cause):
+    bed = Bed()
+    with running("0.15.0", bed) as old:
+        if cause == "inherited":
+            old.user("ann", disabled=True, deletionPolicy="Retain")
+            old.run(5)
+            old.delete(USER, "ann")
+            old.run(5)
+        old.user("ann")
+        old.run(5)
+        Directory(bed).add("ann", "lldap_admin")
+        bed.lldap.set_password("ann", "her own password")
+        old.run(30)
+        if cause == "disabled":
+            old.user("ann", disabled=True)
+        elif cause == "deleting":
+            old.user("ann", expiresAt="2001-01-01")
+            old.run(5)
+            old.delete(USER, "ann")
+        old.run(40)
+        assert old.ready(USER, "ann") == ("False", "ProtectedAccount")
+        spec = {"disabled": False, "expiresAt": None}
+        if cause == "deleting":
+            spec["deletionPolicy"] = "Retain"
+        old.merge(USER, "ann", {"spec": spec})
+        work(old)
+    upgrade(bed)
+    assert bed.login("ann", "her own password") == 200
+    assert "ann" in Directory(bed).members("lldap_admin")
