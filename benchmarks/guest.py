@@ -16,6 +16,7 @@ from benchmarks.lldap_server import start_logging_lldap
 from benchmarks.results import Run
 from benchmarks.settled import UPDATE_USER
 from controller.commands.cluster.connections import opaque_clients
+from controller.configuration.values import Adoption
 from lldap import Answer, Credentials, HttpTransport, Session, SystemClock
 from lldap.classify import LOGIN
 from lldap.passwords import OwnCredentials, Passwords
@@ -53,7 +54,7 @@ class CountingTransport(HttpTransport):
 
 @contextmanager
 def _operator(
-    url: str, password: str, **options: float
+    url: str, password: str, **options: object
 ) -> Iterator[tuple[SteppedBed, CountingTransport]]:
     stepped = SteppedBed()
     own = OwnCredentials(lambda: Credentials("admin", password))
@@ -93,7 +94,8 @@ def disabled_people(bed: BenchmarkBed, size: int) -> Iterator[Run]:
     bed.clean_lldap()
     bed.create_accounts(names := bed.names(size))
     photos.upload(bed, names, 480_000)
-    with _operator(bed.lldap, bed.password) as (stepped, transport):
+    adopting = {"adoption": Adoption.IF_UNPRIVILEGED}
+    with _operator(bed.lldap, bed.password, settings=adopting) as (stepped, transport):
         for name in names:
             stepped.user(name, disabled=True)
         stepped.run(60)

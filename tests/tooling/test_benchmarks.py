@@ -243,6 +243,17 @@ def test_deletion_benchmark_finds_a_mass_deletion_in_the_recycle_bin(monkeypatch
 @pytest.mark.slow
 @pytest.mark.envtest
 @needs_linux  # The benchmark reads /proc.
+def test_idle_benchmark_disables_existing_accounts_and_times_their_repair(monkeypatch):
+    monkeypatch.delenv(LLDAP_URL, raising=False)
+    monkeypatch.setattr(guest, "SAMPLE_SECONDS", 90)
+    with bed() as servers:
+        (run,) = guest.disabled_people(servers, 2)
+    assert 0 < run.values[guest.UNDONE] <= 60
+
+
+@pytest.mark.slow
+@pytest.mark.envtest
+@needs_linux  # The benchmark reads /proc.
 def test_watch_sees_an_object_after_a_silence_longer_than_its_connections_timeout(monkeypatch):
     monkeypatch.delenv(LLDAP_URL, raising=False)
     monkeypatch.setattr(watch, "WATCH_SECONDS", 1)
