@@ -28,7 +28,8 @@ NO_SERVER = (
     f"needs a real API server: set {ASSETS_VARIABLE} to a folder with etcd and kube-apiserver "
     "(make envtest builds one)"
 )
-CALL_SECONDS = 10.0
+CALL_SECONDS = 60.0
+"""The timeout for one request, which may delete a collection of hundreds of objects."""
 START_SECONDS = 300.0
 """The timeout for starting a process. It is generous, so that a busy machine does not reach it."""
 

@@ -15,10 +15,11 @@ from tests.support.setups import bed_for, with_both_setups
 
 READERS = "default--lldap-strict-readonly"
 SLOW = pytest.mark.slow
-# A case with 400 grants takes up to two minutes, so only the full run has all of them.
-SAMPLED = pytest.mark.sampled(every=5, ci=5, per_file=True)
+# A case with 400 grants needs a core for several minutes. Only the full run has all of these cases,
+# and their timeout allows for a core that other tests share.
+LONGEST = [SLOW, pytest.mark.sampled(every=5, ci=5, per_file=True), pytest.mark.timeout(1800)]
 with_many_grants = pytest.mark.parametrize(
-    "count", [60, pytest.param(128, marks=SLOW), pytest.param(400, marks=[SLOW, SAMPLED])]
+    "count", [60, pytest.param(128, marks=SLOW), pytest.param(400, marks=LONGEST)]
 )
 
 

@@ -30,7 +30,8 @@ SERVER = max([NEWEST, *SERVERS], key=lambda name: name.endswith("mariadb"))
 GROUP = "LldapGroup"
 READERS = "default--lldap-strict-readonly"
 GRANTS = 400
-SECONDS = 300
+# On a busy machine, an old release needs about five minutes for GRANTS memberships.
+SECONDS = 600
 ANN = '{user(userId: "ann") {groups {displayName} attributes {name value}}}'
 
 
@@ -165,6 +166,7 @@ def test_advice_for_the_upgrade_ends_memberships_that_0_12_3_kept(
     wait_until(lambda: not kept_members(installed_plane), "no group keeps a member", SECONDS)
 
 
+@pytest.mark.timeout(3 * SECONDS)
 def test_record_that_0_12_3_filled_is_repaired(site, old_release, tmp_path):
     # 0.12.5 writes the first record, which has all authors and which 0.12.3 can read.
     with site.configured(**variables_to_run("0.12.5", tmp_path)):
