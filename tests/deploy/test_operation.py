@@ -99,8 +99,7 @@ def test_second_instance_reconciles_only_its_own_users_with_its_shipped_roles(
 def test_operator_creates_each_user_once_despite_api_server_restart(installed, stack, tmp_path):
     installed.kubectl("apply", "--server-side", "--force-conflicts", "-k", "deploy/operator")
     account = installed.account(HOME, "lldap-operator")
-    lease = {"LEASE_SECONDS": "90", "RENEW_SECONDS": "60"}
-    replica, lldap = serve(stack, installed, account, tmp_path, **lease)
+    replica, lldap = serve(stack, installed, account, tmp_path)
     team = stack.enter_context(people(installed, "team-a"))
     team.user("alice")
     team.wait("LldapUser", "alice")

@@ -18,7 +18,7 @@ from tests.support.docsetups import ONE_ADMIN
 from tests.support.docshell import POD_SETTINGS, Shell
 from tests.support.docwalk import Walk
 from tests.support.envtest import START_SECONDS, wait_until
-from tests.support.live import LiveLldap, Replica
+from tests.support.live import LONG_LEASE, LiveLldap, Replica
 
 HOME = "lldap-operator"
 PODS = f"/api/v1/namespaces/{HOME}/pods"
@@ -91,7 +91,7 @@ class Nodes:
         (self._folder / POD_SETTINGS).write_text(" ".join(map("=".join, settings.items())))
         environ = {"KUBECONFIG": str(config), "LLDAP_URL": self.url, **settings}
         environ |= {"LOG_FORMAT": "json", "LOG_LEVEL": "info"}
-        replica = Replica(POD, self._folder / POD, environ)
+        replica = Replica(POD, self._folder / POD, LONG_LEASE | environ)
         # Remove the log that an earlier run of the operator left behind.
         replica.log.unlink(missing_ok=True)
         replica.password_file.write_bytes(own["password"])

@@ -23,6 +23,9 @@ from tests.support.tuning import TUNING
 HASH_KEY = "k" * 32
 STOP_SECONDS = 15.0
 CANARY = "S3cr3t-CANARY"
+LONG_LEASE = {"LEASE_SECONDS": "90", "RENEW_SECONDS": "60"}
+"""The settings for a replica without a standby. No kubelet would restart a replica that exits
+because a busy API server has delayed the renewal of its Lease."""
 
 
 class Seen(NamedTuple):
