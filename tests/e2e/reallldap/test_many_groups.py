@@ -30,7 +30,7 @@ SERVER = max([NEWEST, *SERVERS], key=lambda name: name.endswith("mariadb"))
 GROUP = "LldapGroup"
 READERS = "default--lldap-strict-readonly"
 GRANTS = 400
-# On a busy machine, an old release needs about five minutes for GRANTS memberships.
+# On a busy machine, one wait of the test with 400 grants can take more than five minutes.
 SECONDS = 600
 ANN = '{user(userId: "ann") {groups {displayName} attributes {name value}}}'
 
