@@ -21,6 +21,7 @@ for variable, value in TUNING.items():
     os.environ.setdefault(variable, value)
 
 pytest_plugins = [
+    "tests.support.failures",
     "tests.support.hangs",
     "tests.support.network",
     "tests.support.seeds",
