@@ -15,11 +15,11 @@ import yaml
 
 from controller.version import VERSION
 from sandbox.cli import main
+from tests.support.envtest import START_SECONDS
 
 pytestmark = pytest.mark.slow
 
 ROOT = Path(__file__).parents[2]
-SECONDS = 20.0
 USERS = "/apis/lldap-operator.lukidoescode.com/v1alpha1/namespaces/default/lldapusers"
 USER = {
     "apiVersion": "lldap-operator.lukidoescode.com/v1alpha1",
@@ -39,7 +39,7 @@ class Sandbox:
         return self._out.read_text().splitlines()
 
     def wait_started(self):
-        deadline = time.monotonic() + SECONDS
+        deadline = time.monotonic() + START_SECONDS
         while "Ctrl-C ends it." not in self.lines:
             assert time.monotonic() < deadline, self.lines
             assert self.process.poll() is None, self.lines
@@ -53,7 +53,7 @@ class Sandbox:
 
     def stop(self, number=signal.SIGTERM):
         self.process.send_signal(number)
-        return self.process.wait(SECONDS)
+        return self.process.wait(START_SECONDS)
 
 
 @contextmanager
@@ -123,7 +123,7 @@ def test_sandbox_prints_error_without_traceback_when_port_is_in_use(tmp_path, wh
     with socket.create_server(("127.0.0.1", 0)) as taken:
         port = taken.getsockname()[1]
         with sandbox(tmp_path, what, f"--{what}-port={port}") as server:
-            assert server.process.wait(SECONDS) == 1
+            assert server.process.wait(START_SECONDS) == 1
             said = "\n".join(server.lines)
     assert said.startswith("lldap-operator-sandbox: ")
     assert "address already in use" in said

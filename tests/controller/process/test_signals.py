@@ -7,6 +7,8 @@ import sys
 
 import pytest
 
+from tests.support.envtest import START_SECONDS
+
 BLOCKED = """
 import sys, time
 
@@ -44,7 +46,7 @@ def test_signal_during_module_import_exits_process_without_traceback(number, com
 
 def test_ctrl_c_exits_export_with_code_130_and_no_traceback():
     with socket.create_server(("127.0.0.1", 0)) as silent:
-        silent.settimeout(20)
+        silent.settimeout(START_SECONDS)
         environ = {
             "LLDAP_URL": f"http://127.0.0.1:{silent.getsockname()[1]}",
             "LLDAP_ADMIN_PASSWORD": "a password that nobody sees",
