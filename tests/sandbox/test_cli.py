@@ -20,6 +20,7 @@ from tests.support.envtest import START_SECONDS
 pytestmark = pytest.mark.slow
 
 ROOT = Path(__file__).parents[2]
+STOP_SECONDS = 20.0
 USERS = "/apis/lldap-operator.lukidoescode.com/v1alpha1/namespaces/default/lldapusers"
 USER = {
     "apiVersion": "lldap-operator.lukidoescode.com/v1alpha1",
@@ -53,7 +54,7 @@ class Sandbox:
 
     def stop(self, number=signal.SIGTERM):
         self.process.send_signal(number)
-        return self.process.wait(START_SECONDS)
+        return self.process.wait(STOP_SECONDS)
 
 
 @contextmanager
