@@ -84,6 +84,7 @@ nav:
           - Joining and leaving: guides/joining-and-leaving.md
           - Working beside the web UI: guides/web-ui.md
       - Manage access:
+          - Follow a list of people: guides/monthly-list.md
           - See who has access: guides/access.md
           - Recycle bin: guides/recycle-bin.md
           - Validate, plan and dry-run: guides/validate-and-plan.md

@@ -13,7 +13,7 @@ from tests.support.docsetups import declare
 from tests.support.kustomize import KUBECTL, NO_KUBECTL
 
 RUN = {"sh", "yaml"}
-JOINING = DOCS / "guides/joining-and-leaving.md"
+FOR_BOTH_SETUPS = [DOCS / "guides/joining-and-leaving.md", DOCS / "guides/monthly-list.md"]
 
 
 def has_something_to_run(page):
@@ -52,7 +52,7 @@ def test_commands_and_manifests_of_each_page_run_successfully_in_order(page, tmp
 
 @pytest.mark.slow
 @pytest.mark.skipif(not KUBECTL, reason=NO_KUBECTL)
-@pytest.mark.parametrize("page", [*filter(is_core_guide, HERE), JOINING], ids=name_of)
+@pytest.mark.parametrize("page", [*filter(is_core_guide, HERE), *FOR_BOTH_SETUPS], ids=name_of)
 @pytest.mark.sampled(every=4)
 def test_core_guide_also_works_with_the_setup_for_one_admin(page, tmp_path):
     with installed_reader(page, tmp_path, as_one_admin=True) as reader:

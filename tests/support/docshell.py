@@ -25,6 +25,9 @@ _REFUSE_WITHOUT_PLUGIN = f"""if [ -e ~/{NO_PLUGIN} ] && [ -z "$IN_THE_IMAGE" ]; 
   exit 127
 fi"""
 
+# These commands can ask for confirmation. The last is the script of "Follow a list of people".
+_ASKING = r"(?:lldap disable |lldap reset-password |\./update-staff\.sh)(?!.*--yes)"
+
 # These scripts stand in for the programs that the manual uses. There is no container runtime, so
 # `kubectl exec` and `docker run` run the operator's program locally, and `kubectl logs` reads the
 # log file of a local process.
@@ -137,7 +140,7 @@ class Shell:
         If the block has commands that ask for confirmation, yield a terminal with one "y" for each.
         Otherwise yield a file that contains `self.typed`.
         """
-        if questions := re.findall(r"lldap (?:disable|reset-password) (?!.*--yes)", text):
+        if questions := re.findall(_ASKING, text):
             keys, terminal = os.openpty()
             with os.fdopen(keys, "wb", buffering=0) as typing, os.fdopen(terminal) as typed:
                 typing.write(b"y\n" * len(questions))

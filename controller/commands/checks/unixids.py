@@ -40,7 +40,7 @@ def find_shared_ids(holders: Iterable[tuple[_T, Sequence[object]]]) -> dict[int,
     """
     found: dict[int, list[_T]] = defaultdict(list)
     for holder, values in holders:
-        for number in _numbers(values):
+        for number in numbers_in(values):
             found[number].append(holder)
     return {number: found[number] for number in sorted(found) if len(found[number]) > 1}
 
@@ -59,7 +59,7 @@ def describe_shared_ids(entries: Sequence[Entry]) -> Iterator[str]:
 
 def is_low_uid(values: Sequence[object]) -> bool:
     """Return whether the values of a `uidnumber` have a number in the range of system accounts."""
-    return any(number < FIRST_UID for number in _numbers(values))
+    return any(number < FIRST_UID for number in numbers_in(values))
 
 
 def describe_low_uids(entries: Sequence[Entry]) -> Iterator[str]:
@@ -84,7 +84,8 @@ def _describe_low(names: list[str]) -> Iterator[str]:
         yield f"{join_names(sorted(names))}: {TOO_LOW}"
 
 
-def _numbers(values: Sequence[object]) -> set[int]:
+def numbers_in(values: Sequence[object]) -> set[int]:
+    """Return those of an attribute's values that are numbers."""
     return {int(text) for text in map(str, values) if _NUMBER.fullmatch(text)}
 
 

@@ -3,6 +3,7 @@
 import argparse
 
 from controller.commands.flags import values
+from controller.commands.flags.create import add_replacements
 
 
 def add_account(parser: argparse.ArgumentParser) -> None:
@@ -18,6 +19,7 @@ def add_password(parser: argparse.ArgumentParser) -> None:
     which.add_argument(
         "--from-csv", metavar="FILE", help="In place of NAME: the list of people for create."
     )
+    add_replacements(parser)
     _add_search(parser)
 
 

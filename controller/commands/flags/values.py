@@ -29,6 +29,25 @@ def not_empty(text: str) -> str:
     return text
 
 
+def replacement(text: str) -> tuple[str, str]:
+    """Parse TEXT=OTHER, where OTHER may be empty. TEXT may have `=` in it, as an LDAP DN does."""
+    old, _, new = map(str.strip, text.rpartition("="))
+    if not old:
+        raise argparse.ArgumentTypeError("write the list's text, then =, and then the other text")
+    return old, new
+
+
+def attribute(text: str) -> tuple[str, str]:
+    """Parse NAME=VALUE."""
+    name, _, value = map(str.strip, text.partition("="))
+    if not (name and value):
+        raise argparse.ArgumentTypeError("write the attribute's name, then =, and then its value")
+    # A byte that does not fit the locale's encoding arrives as a surrogate, which no file can hold.
+    if any("\ud800" <= each <= "\udfff" for each in text):
+        raise argparse.ArgumentTypeError("does not fit the encoding of LANG. Use UTF-8")
+    return name, value
+
+
 def namespace(text: str) -> str:
     """Parse the name of a namespace.
 

@@ -11,6 +11,7 @@ from controller.commands.refusals import ERROR, Batch, RefusedError, reporting
 from controller.commands.servers import Servers
 from controller.commands.terminal.output import say
 from controller.commands.terminal.text import quoted, table
+from controller.configuration.config import mistaken
 from controller.harness import Resource
 from controller.ownership.entries import lldap_name_of
 from lldap.names import email_key, user_key
@@ -26,12 +27,15 @@ def main(arguments: argparse.Namespace, servers: Servers) -> int:
     """
     # Pairs of a username and the address that the list gives, which is "" without a list.
     people = [(user_key(name), "") for name in arguments.names]
+    if (arguments.column or arguments.cell) and not arguments.from_csv:
+        flag = "--column" if arguments.column else "--cell"
+        raise mistaken(flag, "needs --from-csv. Add that, or leave it out")
     if arguments.from_csv:
-        listed = read_people(arguments.from_csv, servers.clock.now())
+        listed = read_people(arguments, servers.clock.now())
         if listed.mistakes:
             listed.print_mistakes()
             return ERROR
-    users = Users(servers)
+    users = Users(servers, times_out_once=True)
     if arguments.from_csv:
         listed.normalize(users.usernames())
         people = [(user_key(e.fields["username"]), e.fields["email"]) for e in listed.people]

@@ -26,6 +26,7 @@ from lldap.snapshot import Snapshot
 
 ADOPT = "adopt"
 DISABLE = "disable"
+ENABLE = "enable"
 HELD = "held until you confirm"
 
 _E = TypeVar("_E", User, Group)
@@ -129,7 +130,7 @@ def _user_entry(old: User | None, new: User, *, sets_password: bool) -> PlannedC
     if entry.action is PlannedAction.CREATE and not disabled:
         entry.fields.append(FieldChange("email", None, new.email))
     if disabled != was_disabled:
-        entry.steps.append(DISABLE if disabled else "enable")
+        entry.steps.append(DISABLE if disabled else ENABLE)
     if sets_password and not disabled:
         entry.steps.append("set the password")
     elif old and has_disabled_address(old) and _has_lost_password(new):

@@ -1,4 +1,4 @@
-"""Adds easily missed consequences to a plan: losing a password, the last admin or a Secret."""
+"""Adds easily missed consequences to a plan: a lost password, group, last admin or Secret."""
 
 from collections.abc import Iterable, Iterator
 
@@ -7,12 +7,13 @@ from controller.api import LLDAP_MEMBERSHIP, LLDAP_USER, PasswordPolicy
 from controller.api.names import PasswordState
 from controller.api.passwordsecret import password_secret_ref
 from controller.commands.plan.clustercopy import SECRET
-from controller.commands.plan.lldapdiff import DISABLE
+from controller.commands.plan.lldapdiff import DISABLE, ENABLE
 from controller.commands.plan.result import PlannedAction, PlannedChange
 from controller.commands.plan.staging import Staging
+from controller.commands.terminal.text import join_names
 from controller.harness import Object, Resource
 from controller.login.record import GENERATING, is_without_password, policy_of
-from controller.login.status import PasswordStatus
+from controller.login.status import LOST_GROUPS, PasswordStatus
 from controller.ownership.entries import lldap_name_of, name_of
 from controller.ownership.recyclestate import recycle_state
 from controller.ownership.status import OwnershipStatus
@@ -37,6 +38,16 @@ def mark_lost_passwords(changes: list[PlannedChange], staging: Staging, before: 
         user = before.users.get(entry.name) if DISABLE in entry.steps else None
         if user and not (user.id in managed or is_without_password(user)):
             entry.steps.insert(entry.steps.index(DISABLE) + 1, PASSWORD_LOST)
+
+
+def mark_lost_groups(changes: list[PlannedChange], staging: Staging) -> None:
+    """Name the groups that an account had before its lock-out, and does not get back."""
+    objects = map(Resource, staging.cluster.objects[LLDAP_USER.kind].values())
+    lost = {lldap_name_of(e): names for e in objects if (names := e.recorded.get(LOST_GROUPS))}
+    for entry in changes:
+        if ENABLE in entry.steps and (names := lost.get(entry.name)):
+            step = f"it does not get back {join_names(names)}, which no manifest gives"
+            entry.steps.insert(entry.steps.index(ENABLE) + 1, step)
 
 
 def mark_last_admins(

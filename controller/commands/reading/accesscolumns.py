@@ -1,4 +1,4 @@
-"""Reads the columns of a list of people that say whether an account is active, or when it ends.
+"""Reads the columns of a list of people that say whether an account is active, and when.
 
 Ignoring such a column would give a leaver a working account. A title is *clear* if all its words
 are known, as in `Account Enabled` or `Termination Date`. The cells of that column must then be
@@ -16,15 +16,17 @@ from enum import Enum, auto
 from typing import Final, NamedTuple
 
 from controller.api.shared import parse_expiry
-from controller.commands.reading.dates import expiry_of
+from controller.commands.reading.dates import day_after, expiry_of, start_of
 from controller.commands.reading.titles import parse_title
 
 
 class Topic(Enum):
     """What the cells of a column say."""
 
+    START = auto()
+    """The first day with access."""
     END = auto()
-    """The date on which access ends."""
+    """The last day with access, or the time at which access ends."""
     DISABLED = auto()
     """Yes, or a date, for a person who is not active."""
     ENABLED = auto()
@@ -38,6 +40,9 @@ class Topic(Enum):
 # A clear title has one of these keys, and otherwise only words that name the account or a date.
 # The titles are compared without spaces, because many exports write them as one word.
 _KEYS: Final = {
+    Topic.START: "start(?:s|ing)?|begins?|(?:re)?hire(?:date|dt|d)|dateof(?:hire|entry)|"
+    "entrydate|join(?:ing|date|ed)|(?:valid|active|employed)from|"
+    "first(?:working|work)?day(?:ofwork)?|eintritts?|gültig(?:ab|von)",
     Topic.END: "expir(?:es?|y|ation)|ends?|(?:valid|active|enabled)?(?:until|till|through|thru)|"
     "(?:valid|active|employed)to|termination|leaving|leavedate(?:time)?|exit|departure|separation|"
     "term(?:date|dt)|finishdate|offboarding|deactivation|withdraw(?:al)?|dismissal|"
@@ -52,16 +57,22 @@ _KEYS: Final = {
     Topic.STATUS: "status|(?:account|user)state|statut",
     Topic.CONTROL: "accountcontrol",
 }
-_ACCOUNT: Final = (
+_SUBJECT: Final = (
     "account|user|login|signin|access|employee|employment|contract|staff|worker|student|member|"
-    "membership|enroll?(?:ment)?|hr|ad|is|has|new|current|currently|flag|status|"
-    "code|person|pupil"
+    "membership|enroll?(?:ment)?|hr|ad|person|pupil"
 )
+_ACCOUNT: Final = f"{_SUBJECT}|is|has|new|current|currently|flag|status|code"
 _DATE: Final = "date(?:time)?|datum|day|at|on|of"
+_OTHER_WORDS: Final = {
+    Topic.START: f"{_SUBJECT}|{_DATE}|planned|expected|position|job|work",
+    Topic.END: f"{_ACCOUNT}|{_DATE}",
+    Topic.DISABLED: f"{_ACCOUNT}|{_DATE}",
+}
+_NAMES_DATE: Final = re.compile(r"date|datum|\b(?:day|at|on)\b")
 _CLEAR: Final = {
     topic: re.compile(f"(?:{others})*(?:{key})(?:{others})*")
     for topic, key in _KEYS.items()
-    for others in [f"{_ACCOUNT}|{_DATE}" if topic in {Topic.END, Topic.DISABLED} else _ACCOUNT]
+    for others in [_OTHER_WORDS.get(topic, _ACCOUNT)]
 }
 # These find a topic in a title that has unknown words too.
 _MENTIONS: Final = {
@@ -131,6 +142,8 @@ class Access(NamedTuple):
     """A value for spec.expiresAt, or empty if the cell names no end."""
     mistake: str = ""
     """Why the cell is unclear and what to do, or empty if the cell is clear."""
+    start: str = ""
+    """The first day with access as YYYY-MM-DD, or empty if the cell names none."""
 
     @property
     def end(self) -> datetime.datetime | None:
@@ -142,20 +155,38 @@ class Access(NamedTuple):
         return not self.is_active or (self.end is not None and self.end <= now)
 
 
-REMOVE_LEAVERS: Final = "the rows of the people who must have no account, and then the column"
-"""What to remove from a list with a doubtful column, so that no leaver gets an account."""
-# The message does not quote the cell, which may be a password if the row is shifted.
+# These messages do not quote the cell, which may be a password if the row is shifted.
 _UNCLEAR: Final = Access(
-    mistake=f"it is not clear whether the person is active. Remove {REMOVE_LEAVERS}. Or write "
-    "Active or Inactive in each cell"
+    mistake="it is not clear whether the person is active. Add --cell 'TEXT=Active' or --cell "
+    "'TEXT=Inactive', with the cell's text as TEXT"
+)
+_BY_FLAG: Final = "add --cell 'TEXT=YYYY-MM-DD', with the cell's text as TEXT"
+_NOT_A_DATE: Final = Access(
+    mistake="the cell is not a date. If it means that access has no end, add --cell 'TEXT=Never'. "
+    f"Otherwise {_BY_FLAG}"
+)
+_EMPTY: Final = Access(
+    mistake="the cell is empty, although other people are marked as active. Write Active or "
+    "Inactive in it"
 )
 
 
 class AccessColumn:
-    """A column with a clear title."""
+    """A column with a clear title. `today` decides whether a start date may have two meanings."""
 
-    def __init__(self, topic: Topic, cells: Iterable[str]) -> None:
+    def __init__(self, title: str, cells: Iterable[str], today: str = "") -> None:
+        topic = topic_of(title)
+        name = parse_title(title).name
         self.topic = topic
+        # A column such as `Suspended` can hold yes and no, so its empty cell says nothing about an
+        # end date.
+        self.has_expiries = topic is Topic.END or (
+            topic is Topic.DISABLED and bool(_NAMES_DATE.search(name))
+        )
+        """Whether the title promises dates that end access, so that an empty cell means no end."""
+        self._today = today
+        # A column with the name of the field has the field's meaning: the first day without access.
+        self._has_last_days = name.replace(" ", "") != "expiresat"
         # If a column marks the active people, an empty cell may mean that a person is not active.
         self._marks_active = topic in {Topic.ENABLED, Topic.STATUS, Topic.CONTROL} and any(
             self._read_state(_reduced(cell)) for cell in cells
@@ -163,10 +194,16 @@ class AccessColumn:
 
     def read(self, cell: str) -> Access:
         """Return what one of the column's cells says."""
+        if self.topic is Topic.START:
+            return _read_start(cell, self._today)
         if self.topic is Topic.END:
-            return _read_end(cell)
+            end = _read_end(cell)
+            return end._replace(expiry=day_after(end.expiry)) if self._has_last_days else end
+        return self._read_mark(cell)
+
+    def _read_mark(self, cell: str) -> Access:
         if not cell:
-            return _UNCLEAR if self._marks_active else Access()
+            return _EMPTY if self._marks_active else Access()
         if (is_active := self._read_state(_reduced(cell))) is not None:
             return Access(is_active)
         if self.topic is Topic.DISABLED and not (access := _read_end(cell)).mistake:
@@ -174,10 +211,9 @@ class AccessColumn:
         return _UNCLEAR
 
     def _read_state(self, word: str) -> bool | None:
-        if self.topic is Topic.CONTROL:
-            is_number = re.fullmatch("[0-9]{1,10}", word)
-            return not int(word) & _ACCOUNT_DISABLED_BIT if is_number else None
-        if self.topic is not Topic.STATUS and word in _YES | _NO:
+        if self.topic is Topic.CONTROL and re.fullmatch("[0-9]{1,10}", word):
+            return not int(word) & _ACCOUNT_DISABLED_BIT
+        if self.topic in {Topic.ENABLED, Topic.DISABLED} and word in _YES | _NO:
             return (word in _YES) == (self.topic is Topic.ENABLED)
         if _INACTIVE.fullmatch(word):
             return False
@@ -218,7 +254,8 @@ def marks_nobody(title: str, cells: list[str]) -> bool:
     """Return whether several people all have the same cell, whose meaning is not known.
 
     Such a column does not distinguish leavers from other people. A date or a word such as
-    `Inactive` is known, and so is each cell that is clear under a clear title.
+    `Inactive` is known, and so is each cell that is clear under a clear title. A column of start
+    dates always counts, because all people of a list may start later.
 
     Only letter case may differ, because `1` and `-1` can mean opposite things. A formula's error,
     such as `#REF!`, does not count as the same cell, because it has replaced each person's value.
@@ -226,7 +263,8 @@ def marks_nobody(title: str, cells: list[str]) -> bool:
     if len(cells) < 2 or len({each.lower() for each in cells}) > 1 or cells[0].startswith("#"):
         return False
     cell = cells[0]
-    if (topic := topic_of(title)) and not AccessColumn(topic, [cell]).read(cell).mistake:
+    topic = topic_of(title)
+    if topic is Topic.START or (topic and not AccessColumn(title, [cell]).read(cell).mistake):
         return False
     may_be_date = re.search(r"\d", cell) and not re.fullmatch(r"\d{1,3}", cell)
     return not (may_be_date or _INACTIVE.fullmatch(_reduced(cell)) or _has_leaver([cell]))
@@ -245,6 +283,13 @@ def _reduced(cell: str) -> str:
     return re.sub(r"[\s_/-]", "", cell.lower())
 
 
+def _read_start(cell: str, today: str) -> Access:
+    try:
+        return Access(start="" if _NO_DATE.fullmatch(_reduced(cell)) else start_of(cell, today))
+    except ValueError as error:
+        return Access(mistake=f"{error}, or {_BY_FLAG}")
+
+
 def _read_end(cell: str) -> Access:
     if _NO_DATE.fullmatch(_reduced(cell)):
         return Access()
@@ -252,10 +297,9 @@ def _read_end(cell: str) -> Access:
         time = _FILE_TIME_START + datetime.timedelta(seconds=int(cell) // 10**7)
         return Access(expiry=f"{time:%Y-%m-%dT%H:%M:%SZ}")
     if not re.search(r"\d", cell):
-        advice = f"Remove {REMOVE_LEAVERS}. Or write each date as YYYY-MM-DD"
-        return Access(mistake=f"the cell is not a date. {advice}")
+        return _NOT_A_DATE
     try:
         expiry = expiry_of(cell)
     except ValueError as error:
-        return Access(mistake=str(error))
+        return Access(mistake=f"{error}, or {_BY_FLAG}")
     return Access() if expiry < _FIRST_REAL_DATE else Access(expiry=expiry)

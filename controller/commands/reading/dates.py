@@ -1,4 +1,4 @@
-"""Converts a date, as a spreadsheet saves it, into a value for spec.expiresAt."""
+"""Reads the dates of a list of people, as a spreadsheet saves them."""
 
 import datetime
 import re
@@ -23,7 +23,9 @@ _DATE: Final = re.compile(
     r"(?:[ t](?:0?0:00(?::00)?|12:00(?::00)? am))?",
     re.ASCII,
 )
+_TIME: Final = re.compile(r"[ t]\d\d?:\d\d.*", re.IGNORECASE)
 _LONGEST: Final = 64
+_WRITE_ISO: Final = "Give the column the date format YYYY-MM-DD"
 
 
 def expiry_of(cell: str) -> str:
@@ -39,14 +41,38 @@ def expiry_of(cell: str) -> str:
     if len(dates) == 1:
         return dates[0]
     if dates:
-        raise ValueError(
-            f"the expiry {quoted(text)} can mean {' or '.join(dates)}. Give the column the date "
-            "format YYYY-MM-DD"
-        )
+        raise ValueError(f"the expiry {quoted(text)} can mean {' or '.join(dates)}. {_WRITE_ISO}")
     raise ValueError(
         f"the expiry {quoted(text)} is neither a date with a four-digit year nor a time with its "
-        "zone. Give the column the date format YYYY-MM-DD, or write 2040-06-30T17:00:00Z"
+        f"zone, such as 2040-06-30T17:00:00Z. {_WRITE_ISO}"
     )
+
+
+def start_of(cell: str, today: str) -> str:
+    """Return the day on which a row starts, as YYYY-MM-DD. A time of day is ignored.
+
+    Raises ValueError if the cell is no date. It may have two meanings if both days have come.
+    """
+    dates = sorted(map(str, _readings(_TIME.sub("", cell[:_LONGEST]))))
+    if not dates:
+        raise ValueError(f"the start is not a date with a four-digit year. {_WRITE_ISO}")
+    if dates[1:] and dates[-1] > today:
+        raise ValueError(f"the start can mean {' or '.join(dates)}. {_WRITE_ISO}")
+    return dates[0]
+
+
+def day_after(expiry: str) -> str:
+    """Return the expiry that includes this date. A time stays, and so does 9999-12-31."""
+    with suppress(ValueError, OverflowError):
+        return str(datetime.date.fromisoformat(expiry) + datetime.timedelta(days=1))
+    return expiry
+
+
+def describe_last_day(expiry: str) -> str:
+    """Return the words that name the last day with access, or "" unless `expiry` is a date."""
+    if day_after(expiry) == expiry:
+        return ""
+    return f" (last day {datetime.date.fromisoformat(expiry) - datetime.timedelta(days=1)})"
 
 
 def _readings(text: str) -> set[datetime.date]:

@@ -1,11 +1,13 @@
 """Finds the separator and the header of a list of people, and chooses a column for each field."""
 
+import shlex
 from collections import defaultdict
 from collections.abc import Iterator
 from itertools import islice
 from typing import Final
 
 from controller.commands.reading.csvfile import SEPARATORS, Row, rows_of
+from controller.commands.reading.renames import Replacements
 from controller.commands.reading.titles import match_title
 from controller.commands.terminal.text import join_names, quoted
 
@@ -18,19 +20,80 @@ _REQUIRED: Final = {"username": "Username", "email": "Email"}
 _WITHOUT_HEADER: Final = Row(0, list(_REQUIRED))
 
 
-def find_header(text: str) -> tuple[str, Row]:
-    """Return the file's separator and its header.
+class Header:
+    """The header of a list. A file without one has a header on line 0, with two titles.
 
-    A file without a header gets one on line 0 that names the username and the address.
+    The product reads `titles`, to which `--column` has been applied. Messages name the titles in
+    `saved`, because the reader looks for those in the file.
+    """
+
+    def __init__(self, saved: Row, renames: Replacements) -> None:
+        self.line = saved.line
+        self.saved = saved
+        self._renames = renames
+        cells = saved.cells[:MAX_COLUMNS]
+        self.titles = Row(saved.line, [*map(renames.replace, cells)] if saved.line else cells)
+        changed = [i for i, title in enumerate(self.titles.cells) if title != saved.cell(i)]
+        self.renamed = [index for index in changed if self.titles.cell(index)]
+        """The indexes of the columns to which `--column` gives another title."""
+        self.ignored = set(changed).difference(self.renamed)
+        """The indexes of the columns that `--column` says to ignore."""
+        ranked: dict[str, dict[tuple[int, int], list[int]]] = defaultdict(lambda: defaultdict(list))
+        for index, title in enumerate(self.titles.cells):
+            if title and (match := match_title(title)):
+                ranked[match.field][match.rank].append(index)
+        self.columns = {name: by_rank[min(by_rank)] for name, by_rank in ranked.items()}
+        """The indexes of the columns that have the best title for each field."""
+
+    def describe_mistakes(self) -> Iterator[str]:
+        """Yield a message for each column that is missing, and each field that has several."""
+        for title in self._renames.find_unused(self.saved.cells if self.line else ()):
+            yield f"no column has the title {quoted(title)}, which --column names. Correct the flag"
+        for name, title in _REQUIRED.items():
+            if name not in self.columns:
+                yield (
+                    f"the header has no column for spec.{name}. If the column has another title, "
+                    f"add --column 'TITLE={title}'"
+                )
+        for name, indexes in self.columns.items():
+            if name != "groups" and len(indexes) > 1:
+                yield self.describe_rivals(f"spec.{name}", indexes)
+
+    def describe_rivals(self, value: str, indexes: list[int]) -> str:
+        """Return the message for several columns that all give the same field or attribute."""
+        titles = [self.name(index) for index in indexes]
+        advice = f"Ignore all but one of them, as with {self.flag(indexes[-1])}"
+        if len(set(map(str.casefold, titles))) < len(titles):
+            advice = "Keep only one of them"
+        return f"several columns give {value}: {join_names(titles)}. {advice}"
+
+    def name(self, index: int) -> str:
+        """Return a column's quoted title for a list of columns, or its number if it has none."""
+        return quoted(title) if (title := self.saved.cell(index)) else f"column {index + 1}"
+
+    def label(self, index: int) -> str:
+        """Return the words that name a column in a sentence."""
+        return f"the column {self.name(index)}" if self.saved.cell(index) else self.name(index)
+
+    def flag(self, index: int, other: str = "") -> str:
+        """Return the flag that reads a column under the title `other`, or that ignores it."""
+        title = " ".join(self.saved.cell(index).split())
+        return f"--column {shlex.quote(f'{title}={other}')}"
+
+
+def find_header(text: str, renames: Replacements) -> tuple[str, Header]:
+    """Return the file's separator and its header. `renames` has the pairs of `--column`.
+
     `csv.Sniffer` is not used, because a title or a cell with several groups misleads it.
     """
     starts = {each: list(islice(rows_of(text, each), _FIRST_ROWS)) for each in SEPARATORS}
-    candidates = [(each, row) for each, rows in starts.items() for row in rows]
+    candidates = [(each, Header(row, renames)) for each, rows in starts.items() for row in rows]
     # A row with an address is a person, even if the username happens to be `user` or `mail`.
-    headers = [e for e in candidates if _count_required(e[1]) > ("@" in "".join(e[1].cells))]
+    headers = [e for e in candidates if _count_required(e[1]) > ("@" in "".join(e[1].saved.cells))]
     if headers:
         return max(headers, key=lambda each: _count_required(each[1]))
-    return max(starts, key=lambda each: _count_addresses(starts[each])), _WITHOUT_HEADER
+    separator = max(starts, key=lambda each: _count_addresses(starts[each]))
+    return separator, Header(_WITHOUT_HEADER, renames)
 
 
 def _count_addresses(rows: list[Row]) -> tuple[int, int]:
@@ -44,34 +107,5 @@ def _count_addresses(rows: list[Row]) -> tuple[int, int]:
     return in_second, in_later
 
 
-def _count_required(row: Row) -> int:
-    matches = filter(None, map(match_title, filter(None, row.cells[:MAX_COLUMNS])))
-    return len(_REQUIRED.keys() & {each.field for each in matches})
-
-
-def columns_of(header: Row) -> dict[str, list[int]]:
-    """Map each field to the indexes of the columns that have the best title for it."""
-    ranked: dict[str, dict[tuple[int, int], list[int]]] = defaultdict(lambda: defaultdict(list))
-    for index, title in enumerate(header.cells[:MAX_COLUMNS]):
-        if match := match_title(title):
-            ranked[match.field][match.rank].append(index)
-    return {name: by_rank[min(by_rank)] for name, by_rank in ranked.items()}
-
-
-def describe_bad_header(header: Row, columns: dict[str, list[int]]) -> Iterator[str]:
-    """Yield a message for each field that lacks its column, or has several equally good ones."""
-    for name, title in _REQUIRED.items():
-        if name not in columns:
-            yield (
-                f"the header has no column for spec.{name}. Give a column the title {title}, or "
-                "add such a column"
-            )
-    for name, indexes in columns.items():
-        if name != "groups" and len(indexes) > 1:
-            titles = join_names([quoted(header.cells[index]) for index in indexes])
-            yield f"several columns give spec.{name}: {titles}. Keep only one of them"
-
-
-def column_label(header: Row, index: int) -> str:
-    """Return a column's quoted title for a message, or its number if it has no title."""
-    return quoted(title) if (title := header.cell(index)) else f"column {index + 1}"
+def _count_required(header: Header) -> int:
+    return len(_REQUIRED.keys() & header.columns.keys())

@@ -1,6 +1,7 @@
 """Runs the checks of `validate`, prints the report and chooses the exit code."""
 
 import argparse
+import datetime
 import sys
 from collections import defaultdict
 from collections.abc import Callable, Mapping
@@ -24,7 +25,7 @@ _HOME = "lldap_virtual_group_namespace"
 
 def main(arguments: argparse.Namespace, servers: Servers) -> int:
     """Run `validate` with the process's standard input and output, and return the exit code."""
-    return run_validate(arguments, servers.environ, sys.stdin.buffer, say)
+    return run_validate(arguments, servers.environ, sys.stdin.buffer, say, servers.clock.now())
 
 
 def run_validate(
@@ -32,6 +33,7 @@ def run_validate(
     environ: Mapping[str, str],
     stdin: BinaryIO,
     say: Callable[[str], None],
+    now: datetime.datetime,
 ) -> int:
     """Check the manifests, print the report with `say`, and return the exit code.
 
@@ -53,7 +55,7 @@ def run_validate(
     for objects in instances.values():
         References(
             objects, findings, home=home, allow_external=arguments.allow_external, unread=unread
-        ).check()
+        ).check(now)
     check_secrets(loaded, findings)
     warn_of_shared_passwords(loaded, findings)
 

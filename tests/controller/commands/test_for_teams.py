@@ -139,6 +139,15 @@ def test_create_as_tenant_finds_groups_and_names_in_the_tenants_namespace(bed, t
     assert "team-a/uma has that name already" in create("user uma --email u@example.org").err
 
 
+def test_create_tells_only_a_tenant_why_an_attribute_is_not_known(bed, tmp_path):
+    people = tmp_path / "people.csv"
+    people.write_text("user,mail,Desk\ntom,tom@example.org,7")
+    why = "You may not list the LldapAttributeSchemas of other namespaces"
+    for flag in ("", "--column Desk=phone", "--column Desk= --attribute phone=7"):
+        line = f"create user --from-csv {people} {flag}"
+        assert (why in run_as_tenant(bed, line).err, why in run(bed, line).err) == (True, False)
+
+
 def test_create_as_tenant_names_missing_group_although_namespace_has_no_group_yet(bed):
     err = run_as_tenant(bed, "create user tom --email tom@example.org --group sales").err
     assert 'no group "sales" was found in namespace team-a' in err

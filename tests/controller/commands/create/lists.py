@@ -6,6 +6,9 @@ import yaml
 
 CREATE = "create user --from-csv people.csv --output accounts"
 UPDATE = f"{CREATE} --update"
+HEADER = "user,mail,First name,Groups,End date,Active"
+ERIN = "erin,erin@b.example,Erin,family,2040-06-29,yes"
+FINN = "finn,finn@b.example,Finn,family,,yes"
 
 
 def save(*lines):

@@ -14,7 +14,9 @@ from tests.controller.commands.create.lists import (
     save,
     spec_of,
 )
+from tests.support import backups
 from tests.support.manifestfiles import schema
+from tests.support.oneadmin import USER
 
 KEY = f'from="a,b" ssh-ed25519 {"A" * 68} erin@laptop'
 
@@ -118,11 +120,13 @@ def test_update_changes_only_the_attributes_whose_cells_differ(lab):
     import_people(lab, header, f"erin,e@b.example,5001,{cell(KEY)},R1", "finn,f@b.example,,,R2")
     edit(lab, "erin", "name: uidnumber", "name: uidNumber # from the old server")
     edit(lab, "finn", "  profilePolicy: InitialOnly\n")
-    save(header, "erin,e@b.example,+05001,,R1", "finn,f@b.example,,,")
-    assert "0 changed" in lab.must(UPDATE)
+    save(header, f"erin,e@b.example,+05001,{cell(KEY)},R1", "finn,f@b.example,,,")
+    said = lab.must(UPDATE)
+    assert "0 changed" in said
+    assert "these values stay, although their cells are empty: finn (room). " in said
 
     save(header, f"erin,e@b.example,5003,{cell(KEY, 'second')},R3", "finn,f@b.example,5002,,R4")
-    said = lab.must(UPDATE)
+    said = lab.must(f"{UPDATE} --yes")
     assert attributes(lab) == {
         "uidNumber": ["5003"],
         "sshpublickey": [KEY, "second"],
@@ -135,6 +139,38 @@ def test_update_changes_only_the_attributes_whose_cells_differ(lab):
     assert "who can change them in lldap: erin (room). " in said
 
 
+@pytest.mark.parametrize("is_rebuilt", [False, True])
+def test_key_that_is_taken_off_the_list_leaves_lldap(lab, is_rebuilt):
+    header = "user,mail,SSH public key"
+    import_people(lab, header, f"erin,e@b.example,{cell(KEY)}", "finn,f@b.example,")
+    save(header, "erin,e@b.example,", "finn,f@b.example,")
+    assert "erin (sshpublickey)" in refusal(lab, UPDATE)
+    assert "0 new, 1 changed" in lab.must(f"{UPDATE} --yes")
+    if is_rebuilt:
+        backups.restore(lab.bed, ["people"])
+        lab.bed.start()
+    assert "sshpublickey" in lab.web_ui.user("erin").attributes
+    lab.apply()
+    assert not lab.web_ui.user("erin").attributes.get("sshpublickey")
+    assert lab.bed.ready(USER, "erin") == ("True", "Verified")
+    assert "0 changed" in lab.must(UPDATE)
+
+
+def test_empty_cell_keeps_a_list_that_is_left_to_the_person(lab):
+    declare(schema("phones", "String", isList=True, isEditable=True))
+    import_people(lab, "user,mail,Phones", "erin,e@b.example,123")
+    save("user,mail,Phones", "erin,e@b.example,")
+    assert "who can change them in lldap: erin (phones). " in lab.must(UPDATE)
+    assert attributes(lab) == {"phones": ["123"]}
+
+
+def test_start_date_also_fills_its_attribute(lab):
+    declare(schema("hiredate", "String"))
+    save("user,mail,Hire date", "erin,e@b.example,01.04.2019", "finn,f@b.example,01.04.2040")
+    lab.must(CREATE)
+    assert (attributes(lab), lab.file("finn").exists()) == ({"hiredate": ["01.04.2019"]}, False)
+
+
 def test_create_warns_of_low_and_shared_uidnumbers_that_the_list_gives(lab):
     header = "user,mail,uidNumber"
     save(header, "erin,e@b.example,0", "finn,f@b.example,1000", "gina,g@b.example,999")
@@ -143,6 +179,6 @@ def test_create_warns_of_low_and_shared_uidnumbers_that_the_list_gives(lab):
     assert "the same" not in said
     lab.apply()
     save(header, "erin,e@b.example,1000", "gina,g@b.example,999")
-    said = lab.must(UPDATE)
+    said = lab.must(f"{UPDATE} --yes")
     assert "warning: erin, finn have the same uidnumber" in said
     assert "below 1000" not in said

@@ -9,12 +9,11 @@ import pytest
 import yaml
 
 LISTS = Path(__file__).parents[3] / "data" / "lists"
-REMOVE = "emove the rows of the people who must have no account, and then the column"
 ANN = {"ann": None}
 BOTH = {"ann": None, "cleo": None}
-BOB_ENDS = {"bob": "2040-06-30"}
+BOB_ENDS = {"bob": "2040-07-01"}
 LEFT_OUT = "are not active: bob\n"
-EXPIRES = '" gives these people an expiry, so their access ends at the start of that day'
+EXPIRES = '" gives these people an expiry, and a date ends access at 00:00 UTC'
 
 # Each file maps to the usernames with their expiries, and to a part of the notes.
 READ = {
@@ -24,11 +23,17 @@ READ = {
     "disabled-status": (ANN, LEFT_OUT),
     "expiry-date-of-retirement": (BOTH, '"Date Of Retirement"'),
     "expiry-in-active-directory": (ANN | BOB_ENDS, f"AccountExpirationDate{EXPIRES}"),
-    "expiry-last-day": (BOTH | BOB_ENDS, f"Last Day{EXPIRES} (00:00 UTC): bob. "),
+    "expiry-last-day": (
+        BOTH | BOB_ENDS,
+        f"Last Day{EXPIRES}: bob 2040-07-01 (last day 2040-06-30)",
+    ),
     "expiry-termination-date": (ANN | BOB_ENDS, f"Termination Date{EXPIRES}"),
     "expiry-title-with-a-hint": (ANN | BOB_ENDS, f"Expiry (YYYY-MM-DD){EXPIRES}"),
     "no-person-commented-out": (ANN, "begin with #: 3"),
-    "note-block": (BOTH | {"bob": None}, f"If one of them marks leavers, r{REMOVE}"),
+    "note-block": (
+        BOTH | {"bob": None},
+        "If one of them marks leavers, add --column 'TITLE=Status'",
+    ),
     "refused-all-aktiv": (BOTH, '"Status"'),
     "refused-all-approved": (BOTH, '"Membership status"'),
     "refused-name-and-display-name": (ANN, 'ignored: "Name"'),
@@ -41,7 +46,7 @@ READ = {
 }
 # Each file maps to the line and a part of its only mistake.
 REFUSED = {
-    "advice-lockout-end": (1, f'"LockoutEnd" may limit access, but has no clear title. R{REMOVE}'),
+    "advice-lockout-end": (1, "To read it, add --column LockoutEnd=Status. "),
     "message-google-export": (1, "the header has no column for spec.username"),
     "message-whole-row-in-one-cell": (2, "the whole row is in one cell"),
     "no-person-title-with-an-address": (1, "may be a title or a person"),

@@ -63,7 +63,7 @@ def test_row_gives_manifest_of_create_user_with_its_further_fields_as_text(admin
         "firstName": "no",
         "lastName": "a: #b c",
         "groups": ["x", "y", "z", "1e3", "all"],
-        "expiresAt": "2040-06-30",
+        "expiresAt": "2040-07-01",
     }
     as_json = json.loads(printed(admin, text, f"{flags} -o json").out)
     assert (as_json["kind"], as_json["items"]) == ("List", [yaml.safe_load(out)])
@@ -177,7 +177,7 @@ def test_notes_name_existing_people_whose_rows_have_changed(cli_bed, flags):
     if not flags:
         cli_bed.apply()
     rows = [
-        "e,e@b.example,FAMILY,2040-06-30T00:00:00Z,active",
+        "e,e@b.example,FAMILY,2040-07-01T00:00:00Z,active",
         "f,f@b.example,chess,2040-06-30,active",
         "g,g@b.example,family,,active",
         "H,h@b.example,family,2040-06-30,left",
@@ -188,7 +188,7 @@ def test_notes_name_existing_people_whose_rows_have_changed(cli_bed, flags):
     _, groups, expiry, others, leavers, count = err.splitlines()
     assert ":3: f exists already" in groups
     assert '(groups "family" -> "chess"). To change the manifest, add --update' in groups
-    assert '(expiresAt "2040-06-30" -> none). ' in expiry
+    assert '(expiresAt "2040-07-01" -> none). ' in expiry
     assert others.endswith("they exist already: e")
     assert "stay enabled: H. To lock them out, add --update" in leavers
     assert count == "# 0 new users, 5 skipped"
@@ -211,16 +211,15 @@ def test_notes_name_every_new_person_with_an_expiry_under_the_column_that_gave_i
     err = printed(cli_bed, "\n".join(["user,mail,Last day,Expires", *rows])).err
     dates, times = (each for each in err.splitlines() if "an expiry" in each)
     assert '"Last day" gives' in dates
-    assert f"at the start of that day (00:00 UTC): {', '.join(names)}. " in dates
+    assert dates.endswith(", ".join(f"{each} 2040-07-01 (last day 2040-06-30)" for each in names))
     assert '"Expires" gives' in times
-    assert "at that time: e. " in times
+    assert times.endswith(": e 2040-01-01T17:00:00Z")
 
 
-def test_note_names_people_with_both_names_whose_display_name_is_their_username(admin):
-    text = "user,mail,First name,Last name,Name\na,a@b.example,A,Lee\nb,b@b.example,B,Ray,B Ray"
-    _, out, err = printed(admin, text)
-    assert [each["spec"]["displayName"] for each in yaml.safe_load_all(out)] == ["a", "B Ray"]
-    assert "get their username as display name: a. " in err
+def test_display_name_is_made_of_both_names_if_the_row_has_none(admin):
+    rows = ["a,a@b.example,A,Lee", "b,b@b.example,B,Ray,Dr Ray", "c,c@b.example,C"]
+    out = printed(admin, "\n".join(["user,mail,First name,Last name,Name", *rows])).out
+    assert [e["spec"]["displayName"] for e in yaml.safe_load_all(out)] == ["A Lee", "Dr Ray", "c"]
 
 
 def test_person_who_is_listed_as_both_active_and_inactive_is_refused(admin):

@@ -19,6 +19,8 @@ from tests.support.manifestfiles import schema
 
 NAMES = ("ann", "ben", "no", "007")
 PAST = "2020-01-31"
+DAY_AFTER = {PAST: "2020-02-01", "2040-06-29": "2040-06-30", "2040-12-31": "2041-01-01"}
+FAR = "2040-06-30"
 GROUPS = st.lists(st.sampled_from(["staff", "on", "a: b", "Zoë's", "lldap_admin"]), unique=True)
 TEXTS = st.sampled_from(["Lee", "O'Neil", "null", "0123", "Müller, Jr.", '"x" #1', "- a", "李"])
 KEYS = st.lists(TEXTS, unique=True, min_size=1, max_size=3)
@@ -27,7 +29,7 @@ SPECS = st.fixed_dictionaries(
     optional={
         "groups": GROUPS,
         "lastName": TEXTS,
-        "expiresAt": st.sampled_from([PAST, "2040-06-30", None]),
+        "expiresAt": st.sampled_from([PAST, FAR, None]),
         "disabled": st.booleans(),
         "profilePolicy": st.sampled_from(["InitialOnly", "Manage"]),
         "secretTemplate": st.just({"labels": {"a": "b"}}),
@@ -40,9 +42,10 @@ SPECS = st.fixed_dictionaries(
 CELLS = {
     "Groups": GROUPS,
     "Last name": st.just("") | TEXTS,
-    "End date": st.sampled_from(["", PAST, "2040-06-30", "2041-01-01"]),
-    "Active": st.sampled_from(["yes", "yes", "no"]),
+    "End date": st.sampled_from(["", *DAY_AFTER]),
+    "Start date": st.sampled_from(["", "2019-04-01", FAR, "2040-07-01"]),
     "Keys": st.just([]) | KEYS,
+    "Active": st.sampled_from(["yes", "yes", "no"]),
 }
 STYLES = st.fixed_dictionaries(
     {
@@ -63,28 +66,40 @@ def manifest(name, spec):
     }
 
 
-def expected(spec, row):
+def expected(spec, row, has_flags):
     """Return the spec after the update, by the table in the reference of `create`."""
     spec = dict(spec)
+    if row is None:
+        is_spared = "lldap_admin" in spec.get("groups", ()) or spec.get("expiresAt") == PAST
+        return spec | {"disabled": True} if has_flags and not is_spared else spec
     if row.get("Active") == "no" or row.get("End date") == PAST:
         spec |= {"disabled": True} if row.get("Active") == "no" else {}
-        return spec | ({"expiresAt": PAST} if row.get("End date") == PAST else {})
+        return spec | ({"expiresAt": DAY_AFTER[PAST]} if row.get("End date") == PAST else {})
+    if row.get("Start date", "") >= FAR:
+        end = DAY_AFTER.get(row.get("End date"), "never")
+        extends = "End date" in row and row["Start date"] == spec.get("expiresAt") < end
+        row = {"End date": row["End date"]} if extends else {}
+    return following_active_row(spec, row, has_flags)
+
+
+def following_active_row(spec, row, has_flags):
     if "Groups" in row:
         old = spec.get("groups", [])
-        new = [each for each in old if each in {*row["Groups"], "lldap_admin"}]
+        new = [e for e in old if e in {*row["Groups"], "lldap_admin", *["on"] * has_flags}]
         new += [each for each in row["Groups"] if each not in {*old, "lldap_admin"}]
         if new != old:
             spec["groups"] = new
             if not new:
                 del spec["groups"]
     if row.get("End date"):
-        spec["expiresAt"] = row["End date"]
+        spec["expiresAt"] = DAY_AFTER[row["End date"]]
     elif "End date" in row and spec.get("expiresAt"):
         del spec["expiresAt"]
     if row.get("Last name") and spec.get("profilePolicy") != "InitialOnly":
         spec["lastName"] = row["Last name"]
-    if row.get("Keys"):
-        values = {e["name"]: e["value"] for e in spec.get("attributes", ())} | {"keys": row["Keys"]}
+    values = {each["name"]: each["value"] for each in spec.get("attributes", ())}
+    if "Keys" in row and (row["Keys"] or "keys" in values):
+        values["keys"] = row["Keys"]
         spec["attributes"] = [{"name": name, "value": each} for name, each in values.items()]
     return spec
 
@@ -117,7 +132,7 @@ def bed():
 
 
 # Shrinking a failure would take minutes, because each attempt runs the command twice.
-@settings(max_examples=80, phases=[Phase.generate])
+@settings(max_examples=100, phases=[Phase.generate])
 @given(data=st.data(), style=STYLES, in_list=st.booleans(), random=st.randoms(use_true_random=True))
 def test_update_changes_only_listed_fields_keeps_comments_and_is_idempotent(
     bed, data, style, in_list, random
@@ -126,6 +141,8 @@ def test_update_changes_only_listed_fields_keeps_comments_and_is_idempotent(
     titles = data.draw(st.lists(st.sampled_from(list(CELLS)), unique=True, min_size=1))
     listed = data.draw(st.lists(st.sampled_from(NAMES), unique=True, min_size=1))
     rows = {name: {title: data.draw(CELLS[title]) for title in titles} for name in listed}
+    # --disable-missing refuses a list that lacks three of the four people.
+    has_flags = len(listed) > 1 and data.draw(st.booleans())
 
     def documents(specs):
         users = [manifest(*each) for each in specs.items()]
@@ -147,6 +164,7 @@ def test_update_changes_only_listed_fields_keeps_comments_and_is_idempotent(
 
         def update(*flags):
             words = "create", "user", "--from-csv", people, "--output", folder, "--update", *flags
+            words += ("--disable-missing", "--keep-group", "on") * has_flags
             ran = run_on(bed, *words, environ={}, cluster=False)
             assert ran.code == 0, ran.said
             return file.read_bytes().decode()
@@ -154,7 +172,7 @@ def test_update_changes_only_listed_fields_keeps_comments_and_is_idempotent(
         updated = update("--yes")
         assert update() == updated
 
-    wanted = {name: expected(specs[name], rows.get(name, {})) for name in NAMES}
+    wanted = {name: expected(specs[name], rows.get(name), has_flags) for name in NAMES}
     assert list(yaml.safe_load_all(updated)) == documents(wanted)
     assert comments(updated) == comments(text)
     assert wanted != specs or updated == text

@@ -31,6 +31,18 @@ def test_password_command_prints_initial_password_until_user_changes_password(ad
     assert "`kubectl lldap reset-password carol -n apps`" in err
 
 
+def test_password_command_times_out_once_and_prints_the_passwords_that_are_ready(admin):
+    admin.bed.user("dave", "people", passwordPolicy="GenerateOnce")
+    admin.bed.run(2)
+    for name in ("erin", "finn", "gina"):
+        admin.bed.user(name, "people", passwordPolicy="GenerateOnce")
+    admin.meanwhile = lambda: None
+    began = admin.bed.clock.monotonic()
+    code, out, err = admin.run("password erin finn dave gina --timeout 30")
+    assert (code, admin.bed.clock.monotonic() - began) == (1, 30)
+    assert (out.split()[2], err.count("was not done with")) == ("dave", 3)
+
+
 def test_password_command_prints_table_for_several_users_and_reports_failures(admin):
     for name in ("carol", "maximilian"):
         admin.bed.user(name, "people", passwordPolicy="GenerateOnce")

@@ -467,3 +467,23 @@ def test_plan_says_if_an_expiry_destroys_a_password_for_good(policy, has_passwor
     (steps,) = (each["steps"] for each in changes if each["name"] == "ann")
     lost = "its password is destroyed, and enabling does not bring it back"
     assert steps == ["disable", *[lost] * is_lost]
+
+
+@pytest.mark.parametrize("lock", [{"expiresAt": "2001-06-30"}, {"disabled": True}])
+@pytest.mark.parametrize("has_own_group", [True, False])
+def test_plan_of_a_return_names_lost_groups_and_flux_only_for_disabled(lock, has_own_group):
+    bed = Bed()
+    bed.group("staff")
+    bed.user("ann", groups=["staff"])
+    bed.run(2)
+    Directory(bed).make_group("choir", *["ann"] * has_own_group)
+    bed.run(20, step=10)
+    bed.user("ann", groups=["staff"], **lock)
+    bed.run(20, step=10)
+    returned = {"expiresAt": "2040-06-30", "disabled": False}
+    plan = report(bed, [user("ann", groups=["staff"], **returned)])
+    (steps,) = (each["steps"] for each in plan["changes"] if each["name"] == "ann")
+    lost = "it does not get back choir, which no manifest gives"
+    assert steps == ["enable", *[lost] * has_own_group]
+    (warning,) = plan["warnings"]
+    assert ("is enabled again" in warning, "Flux" in warning) == (True, "disabled" in lock)

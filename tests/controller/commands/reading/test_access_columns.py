@@ -8,7 +8,8 @@ import pytest
 from tests.controller.commands.reading.conftest import IF_LEAVERS
 
 END = "2040-06-30"
-# In each export, ann is active, bob is not, and cat's access ends on END if the format has an end.
+DAY_AFTER = "2040-07-01"
+# In each export, ann is active, bob is not, and cat's last day is END if the format has an end.
 EXPORTS = {
     "Active Directory": """\
 #TYPE Selected.Microsoft.ActiveDirectory.Management.ADUser
@@ -76,7 +77,9 @@ def expiries(listed):
 @pytest.mark.parametrize("system", EXPORTS)
 def test_export_gives_the_active_people_with_their_expiries(read, system):
     listed = read(EXPORTS[system])
-    assert expiries(listed) == {"ann": None} | ({"cat": END} if "cat@" in EXPORTS[system] else {})
+    assert expiries(listed) == {"ann": None} | (
+        {"cat": DAY_AFTER} if "cat@" in EXPORTS[system] else {}
+    )
     assert [each.username for each in listed.inactive] == ["bob"]
 
 
@@ -96,7 +99,8 @@ def test_export_gives_the_active_people_with_their_expiries(read, system):
         ("Status", "", "Left"),
         ("Account state", "Active", "Locked out"),
         ("userAccountControl", "512", "66050"),
-        ("End date", "N/A", "2030-01-01"),
+        ("End date", "N/A", "2029-12-31"),
+        ("expiresAt", "", "2030-01-01"),
     ],
 )
 def test_inactive_person_is_left_out_and_named(read, title, active, inactive):
@@ -109,14 +113,36 @@ def test_inactive_person_is_left_out_and_named(read, title, active, inactive):
 @pytest.mark.parametrize(
     "title",
     [
-        *("Expires", "expiresAt", "Expiry (YYYY-MM-DD)", "Account expires on", "Valid until"),
+        *("Expires", "Expiry (YYYY-MM-DD)", "Account expires on", "Valid until"),
         *("Valid to", "Active until", "End of contract", "Date of leaving", "Last working day"),
-        *("EXIT_DATE", "Left on", "Inactive date", "Term Date", "Austrittsdatum"),
+        *("EXIT_DATE", "Term Date", "Austrittsdatum"),
         *("TERM_DT", "Last Date Worked", "Employed to", "Withdraw date", "Dismissal date"),
     ],
 )
-def test_future_date_becomes_the_expiry(read, title):
+def test_end_date_is_the_last_day_with_access(read, title):
+    assert expiries(read(two_people(title, "Never", END))) == {"ann": None, "bob": DAY_AFTER}
+
+
+@pytest.mark.parametrize("title", ["expiresAt", "expires_at", "Left on", "Inactive date"])
+def test_date_of_the_field_or_of_a_mark_is_the_first_day_without_access(read, title):
     assert expiries(read(two_people(title, "Never", END))) == {"ann": None, "bob": END}
+
+
+@pytest.mark.parametrize(
+    ("cell", "expiry"),
+    [
+        ("2030-01-01", "2030-01-02"),
+        ("28.02.2040", "2040-02-29"),
+        ("2040-12-31 00:00", "2041-01-01"),
+        ("2040-06-30T00:00:00", DAY_AFTER),
+        ("2040-06-30T00:00:00Z", "2040-06-30T00:00:00Z"),
+        ("2040-06-30T17:00:00+02:00", "2040-06-30T17:00:00+02:00"),
+        ("9999-12-31", "9999-12-31"),
+        ("1900-12-31", None),
+    ],
+)
+def test_only_a_date_without_a_time_moves_to_the_following_day(read, cell, expiry):
+    assert expiries(read(two_people("End date", "", cell)))["bob"] == expiry
 
 
 @pytest.mark.parametrize("cell", ["1900-01-01", "1/1/1601 12:00:00 AM", "0001-01-01"])
@@ -133,22 +159,22 @@ def test_file_time_of_active_directory_becomes_the_expiry(read):
 @pytest.mark.parametrize(
     ("title", "cells", "line", "advice"),
     [
-        ("Status", ("Active", "On leave"), 3, "active. Remove the rows"),
-        ("Status", ("Active", ""), 3, "active. Remove the rows"),
+        ("Status", ("Active", "On leave"), 3, "--cell 'TEXT=Active'"),
+        ("Status", ("Active", ""), 3, "Write Active or Inactive"),
         ("Status", ("0", "1"), 2, "the same mistake: 3"),
-        ("Active", ("x", ""), 3, "active. Remove the rows"),
-        ("Aktiv", ("ja", "nein"), 2, "active. Remove the rows"),
-        ("Disabled", ("no", "soon"), 3, "active. Remove the rows"),
+        ("Active", ("x", ""), 3, "Write Active or Inactive"),
+        ("Aktiv", ("ja", "nein"), 2, "--cell 'TEXT=Active'"),
+        ("Disabled", ("no", "soon"), 3, "--cell 'TEXT=Active'"),
         ("Termination Date", ("", "03/06/2040"), 3, "can mean 2040-03-06 or 2040-06-03"),
-        ("Last day", ("", "left"), 3, "not a date. Remove the rows"),
-        ("Project end", ("", END), 1, "title. Remove the rows"),
-        ("Locked until", ("", END), 1, "title. Remove the rows"),
-        ("Expires (password)", ("", END), 1, "title. Remove the rows"),
-        ("VPN enabled", ("yes", "no"), 1, "title. Remove the rows"),
-        ("Blocked or disabled", ("", "yes"), 1, "title. Remove the rows"),
-        ("State", ("active", "pending"), 1, "title. Remove the rows"),
-        ("Payroll status", ("", "left"), 1, "title. Remove the rows"),
-        ("Notes", ("new", "Suspended"), 1, "title. Remove the rows"),
+        ("Last day", ("", "left"), 3, "--cell 'TEXT=Never'"),
+        ("Project end", ("", END), 1, "=Status"),
+        ("Locked until", ("", END), 1, "=Status"),
+        ("Expires (password)", ("", END), 1, "=Status"),
+        ("VPN enabled", ("yes", "no"), 1, "=Status"),
+        ("Blocked or disabled", ("", "yes"), 1, "=Status"),
+        ("State", ("active", "pending"), 1, "=Status"),
+        ("Payroll status", ("", "left"), 1, "=Status"),
+        ("Notes", ("new", "Suspended"), 1, "=Status"),
     ],
 )
 def test_unclear_column_is_refused_with_its_title(read, title, cells, line, advice):
@@ -199,8 +225,10 @@ def test_unclear_state_is_not_quoted_because_it_may_be_a_password(read):
         ("MFA status", "Enabled", "Disabled"),
         ("Password expires", "2029-01-01", END),
         ("Probation end date", "2029-01-01", END),
-        ("Start date", "2020-01-02", END),
-        ("Start date (leave empty if unknown)", "", END),
+        ("Start time", "08:00", "09:00"),
+        ("Entry", "1", "2"),
+        ("New hire", "yes", "no"),
+        ("Start date (licence)", "", END),
         ("Last active", "2029-01-01", "2029-02-01"),
         ("Status date", "2029-01-01", "2029-02-01"),
         ("Attendance", "2029-01-01", "no"),

@@ -4,7 +4,8 @@ import pytest
 
 from controller.commands.reading.dates import expiry_of
 from controller.commands.reading.header import MAX_COLUMNS
-from controller.commands.reading.peoplelist import MAX_ACCESS_COLUMNS, MAX_LIST_BYTES, MAX_PEOPLE
+from controller.commands.reading.peoplelist import MAX_ACCESS_COLUMNS, MAX_LIST_BYTES
+from controller.commands.reading.sheetrows import MAX_PEOPLE
 from tests.controller.commands.reading.conftest import IF_LEAVERS
 
 PLAIN = "Username,Email,Last name\ndave,dave@example.org,Müller\nerin,erin@example.org,Smith\n"
@@ -43,7 +44,7 @@ REFUSED = {
     "mixed encodings": (PLAIN.encode() + b"jos\xe9,j@example.org\n", 4, "not UTF-8"),
     "empty": ("", 0, "lists no people"),
     "only a header": (HEADER, 0, "lists no people"),
-    "no username column": (f"Person,Email\n{DAVE}", 1, "the title Username"),
+    "no username column": (f"Person,Email\n{DAVE}", 1, "--column 'TITLE=Username'"),
     "two address columns": (f"User,Mail,E-Mail\n{DAVE}", 1, '"Mail", "E-Mail"'),
     "unknown header": (f"Benutzer,Adresse\n{DAVE}", 1, "column 2 has no e-mail address"),
     "other order without a header": ("d@example.org,dave", 1, "add a header"),
@@ -91,7 +92,10 @@ def test_file_without_header_has_username_and_address_and_ignores_the_rest(read,
         {"username": "erin", "email": "e@example.org"},
     ]
     assert listed.notes == [
-        f"these columns are ignored, because the file has no header: column 3. {IF_LEAVERS}"
+        (
+            "these columns are ignored, because the file has no header: column 3. If one of them "
+            "marks leavers, add a header in which it has the title Status"
+        )
     ]
 
 

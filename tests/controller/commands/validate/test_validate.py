@@ -172,3 +172,23 @@ def test_validate_suggests_correct_name_for_misnamed_attribute_fields():
         "spec.list: unknown field: write isList",
         "spec.attributes[0].attributeName: unknown field: write name",
     }
+
+
+@pytest.mark.parametrize(
+    ("spec", "code"),
+    [
+        ({"disabled": True}, 0),
+        ({"expiresAt": "2001-06-30"}, 0),
+        ({"expiresAt": "2999-06-30"}, 1),
+        ({"disabled": False}, 1),
+    ],
+)
+def test_groups_of_a_leaver_need_not_exist(spec, code):
+    assert validate([user("a", groups=["closed"], **spec)])[0] == code
+
+
+@pytest.mark.parametrize("name", ["board", "lldap_strict_readonly"])
+def test_group_of_a_leaver_that_exists_must_still_allow_the_namespace(name):
+    objects = [group("board", "home"), group("default--lldap-admin", "home", **ADMINS)]
+    code, lines = validate([*objects, user("a", "other", groups=[name], disabled=True)])
+    assert (code, "may not join" in lines[0]) == (1, True)

@@ -1,0 +1,142 @@
+"""Tests what an update does with start dates, and with several rows of one person.
+
+erin's last day is 2040-06-29, finn has no end date, and the clock stands at the start of 2030.
+"""
+
+import pytest
+
+from tests.controller.commands.create.lists import CREATE, UPDATE, edit, refusal, save, spec_of
+from tests.support.oneadmin import wait
+
+HEADER = "user,mail,First name,Start date,End date,Active,Groups"
+UNCHANGED = "2040-06-30"
+
+
+def row(start, end, *, name="erin", mail="erin@b.example", first="Erin", active="yes"):
+    return f"{name},{mail},{first},{start},{end},{active},family"
+
+
+NOW = row("2020-01-01", "2040-06-29")
+
+
+@pytest.mark.parametrize(
+    ("rows", "expiry"),
+    [
+        ([row("2040-06-30", "2041-06-30")], "2041-07-01"),
+        ([row("2040-06-01", "2041-06-30", mail="", first="")], "2041-07-01"),
+        ([row("2040-06-30", "")], None),
+        ([row("2040-07-01", "2041-06-30")], UNCHANGED),
+        ([row("2035-01-01", "2035-06-30")], UNCHANGED),
+        ([row("2041-07-01", "2042-06-30"), row("2040-06-30", "2041-06-30")], "2042-07-01"),
+        ([row("2040-06-30", "2041-06-30"), row("2041-07-02", "2042-06-30")], "2041-07-01"),
+    ],
+    ids=["next day", "overlap", "no end", "gap", "shorter", "two in a row", "gap after the first"],
+)
+@pytest.mark.parametrize("current", [[], [NOW]], ids=["alone", "beside the current row"])
+def test_later_row_extends_an_access_that_lasts_until_it_starts(lab, current, rows, expiry):
+    before = spec_of(lab, "erin")
+    save(HEADER, *(each.replace("family", "chess") for each in rows), *current)
+    assert "stay unchanged: bob, carol, dave, finn. " in lab.must(f"{UPDATE} --yes")
+    assert {"expiresAt": None} | spec_of(lab, "erin") == before | {"expiresAt": expiry}
+    assert "0 new, 0 changed" in lab.must(UPDATE)
+
+
+@pytest.mark.parametrize("other", [{"mail": "lee@b.example"}, {"first": "Edith"}])
+@pytest.mark.parametrize("current", [[], [NOW]], ids=["alone", "beside the current row"])
+def test_later_row_of_a_namesake_extends_nothing(lab, current, other):
+    save(HEADER, row("2040-06-30", "2041-06-30", **other), *current)
+    assert "people.csv:2: the row starts later, and has another address" in lab.must(UPDATE)
+    assert spec_of(lab, "erin")["expiresAt"] == UNCHANGED
+
+
+def test_later_row_may_have_the_new_address_of_the_current_row(lab):
+    later = row("2040-06-30", "2041-06-30", mail="lee@b.example")
+    save(HEADER, NOW.replace("erin@", "lee@"), later)
+    assert "extends no access" not in lab.must(f"{UPDATE} --yes")
+    assert spec_of(lab, "erin")["expiresAt"] == "2041-07-01"
+
+
+@pytest.mark.parametrize(("title", "cell"), [("Active", "yes"), ("Suspended", "")])
+def test_later_row_without_a_column_for_end_dates_keeps_the_expiry(lab, title, cell):
+    save(f"user,mail,Start date,{title}", f"erin,erin@b.example,2040-06-30,{cell}")
+    assert "0 changed" in lab.must(UPDATE)
+
+
+def test_later_row_gives_no_end_to_an_access_that_has_none(lab):
+    save(HEADER, row("2040-01-01", "2041-01-01", name="finn", mail="", first=""))
+    assert "0 changed" in lab.must(UPDATE)
+
+
+def test_later_row_does_not_undo_the_end_that_another_row_gives(lab):
+    save(HEADER, row("2020-01-01", "2029-12-30"), row("2040-06-30", "2041-06-30"))
+    lab.must(f"{UPDATE} --yes")
+    assert spec_of(lab, "erin")["expiresAt"] == "2029-12-31"
+
+
+def test_expired_person_and_newcomer_get_access_only_on_their_first_day(lab):
+    edit(lab, "erin", "2040", "2020")
+    lab.apply()
+    gina = row("02.01.2030", "", name="gina", mail="gina@b.example")
+    save(HEADER, row("2030-01-02", "2041-06-30"), gina)
+    said = lab.must(f"{UPDATE} --yes")
+    assert "no new access until then: erin (2030-01-02), gina (2030-01-02). " in said
+    assert "0 new, 0 changed" in said
+    assert lab.must("password --from-csv people.csv") == ""
+
+    lab.bed.clock.advance(24 * 3600)
+    assert "1 new, 1 changed" in lab.must(f"{UPDATE} --yes")
+    lab.apply()
+    wait(lab.bed)
+    assert {"erin", "gina"} <= set(lab.web_ui.members("family"))
+
+
+def test_later_row_needs_no_username_and_its_person_is_not_missing(lab):
+    save(
+        "user,mail,Name,Start date", ",,Gina Gray,2040-01-01", ",,,2040-01-02", "finn,,,2040-01-03"
+    )
+    said = lab.must(UPDATE)
+    assert "Gina Gray in line 2 (2040-01-01), line 3 (2040-01-02), finn (2040-01-03). " in said
+    assert "stay unchanged: bob, carol, dave, erin. " in said
+
+
+def test_later_row_that_is_marked_as_not_active_locks_out(lab):
+    save(HEADER, row("2040-06-30", "2041-06-30", active="no"))
+    lab.must(f"{UPDATE} --yes")
+    spec = spec_of(lab, "erin")
+    assert (spec["disabled"], spec["expiresAt"]) == (True, UNCHANGED)
+
+
+def test_first_import_takes_the_end_of_a_following_contract(cli_bed):
+    save(HEADER, NOW, row("2040-06-30", "2041-06-30"))
+    assert "1 new user, 1 skipped" in cli_bed.must(CREATE)
+    assert spec_of(cli_bed, "erin")["expiresAt"] == "2041-07-01"
+
+
+@pytest.mark.parametrize(
+    "ended",
+    [row("", "2019-12-31"), row("2015-01-01", "2020-01-31"), row("", "2019-01-31", mail="")],
+    ids=["without a gap", "overlap", "no address"],
+)
+def test_ended_row_is_ignored_beside_a_current_row_that_started_after_it(lab, ended):
+    save(HEADER, ended, NOW)
+    said = lab.must(UPDATE)
+    assert ("0 changed" in said, "not active" in said) == (True, False)
+
+
+@pytest.mark.parametrize(
+    "rows",
+    [
+        [row("", "2020-01-01"), NOW],
+        [row("2020-01-01", "2025-01-31"), NOW],
+        [row("2022-01-01", "2025-01-31"), NOW],
+        [row("2015-01-01", "2019-12-31"), row("", "2040-06-29")],
+        [row("2015-01-01", "2019-12-31", active="no"), NOW],
+        [row("2015-01-01", "2019-12-31", mail="lee@b.example"), NOW],
+        [row("2015-01-01", "2019-12-31", first="Edith"), NOW],
+    ],
+    ids=["end", "same start", "later start", "no start", "mark", "address", "first name"],
+)
+def test_ended_row_that_may_still_count_is_a_mistake_beside_a_current_row(lab, rows):
+    save(HEADER, *rows)
+    said = refusal(lab, code=2)
+    assert 'people.csv:3: line 2 has the username "erin" too. Correct one of the two rows' in said
