@@ -1,38 +1,19 @@
 """Finds the accounts that must be locked out, and checks whether lldap shows them locked out."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 
 from controller.access.cacheview import CacheView
 from controller.access.specs import has_disabled_address
-from controller.api.names import OPERATOR_ATTRIBUTES, RECYCLE_BIN_ATTRIBUTE
+from controller.api.names import RECYCLE_BIN_ATTRIBUTE
 from controller.api.reasons import Reason
 from controller.harness import Resource, ready_of
 from controller.kubernetes.resource import in_dry_run
 from controller.login.disabled import disabled_reason
+from controller.login.keys import keys_to_switch
 from controller.login.record import Stage, is_password_revoked, read_record
 from controller.ownership.entries import lldap_name_of
 from controller.ownership.recyclestate import recycled_entries
-from lldap import Attributes, Target, User
-from lldap.names import BUILT_IN_ATTRIBUTES
-from lldap.sshkeys import switched_off, switched_on
-
-_WITHOUT_KEYS = BUILT_IN_ATTRIBUTES[Target.USER] | {*OPERATOR_ATTRIBUTES}
-
-
-def keys_to_switch(attributes: Attributes, *, off: bool) -> dict[str, tuple[str, ...]]:
-    """Return the attributes whose SSH keys must be switched off or on, with their new values."""
-    switch = switched_off if off else switched_on
-    return {
-        name: new
-        for name in attributes
-        if name not in _WITHOUT_KEYS
-        and (new := tuple(map(switch, attributes[name]))) != attributes[name]
-    }
-
-
-def describe_key_switch(names: Iterable[str], *, off: bool) -> str:
-    """Describe the switching of the SSH keys in these attributes, for a preview or an event."""
-    return f"switch {'off' if off else 'on'} the SSH keys in {', '.join(sorted(names))}"
+from lldap import User
 
 
 def is_locked_out(user: User) -> bool:

@@ -7,12 +7,7 @@ locked out by now.
 
 import datetime
 
-from controller.access.lockout import (
-    is_being_locked_out,
-    is_locked_out,
-    keys_to_switch,
-    reports_lock_out,
-)
+from controller.access.lockout import is_being_locked_out, is_locked_out, reports_lock_out
 from controller.api import LLDAP_USER, webui
 from controller.api.reasons import Reason
 from controller.commands.doctor.conditions import trouble_of
@@ -23,6 +18,7 @@ from controller.configuration.settings import Settings
 from controller.harness import Resource
 from controller.kubernetes.resource import expiry_of, in_dry_run, instance_of, is_suspended
 from controller.login.disabled import disabled_reason
+from controller.login.keys import keys_to_switch
 from controller.ownership.recyclestate import format_time, recycle_state
 from lldap import User
 

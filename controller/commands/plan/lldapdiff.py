@@ -9,13 +9,13 @@ from collections.abc import Callable, Container, Iterable, Iterator
 from typing import TypeVar
 
 from controller.access.grants import Source, parse_record, stored_values
-from controller.access.lockout import describe_key_switch, keys_to_switch
 from controller.access.specs import has_disabled_address
 from controller.api.names import OPERATOR_ATTRIBUTES
 from controller.api.user import USER_MODEL_FIELDS
 from controller.commands.plan.result import FieldChange, GroupChange, PlannedAction, PlannedChange
 from controller.commands.terminal.text import duration
 from controller.configuration.settings import Settings
+from controller.login.keys import describe_key_switch, keys_to_switch
 from controller.login.record import Stage, read_record
 from controller.ownership.losses import DECLARED_GROUPS_END, describe_loss
 from controller.ownership.ownerattribute import OwnerAttribute, owner_uid, parse_owner

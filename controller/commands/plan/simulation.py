@@ -90,7 +90,7 @@ class Simulation:
         settings = replace(
             sources.settings,
             deletion_delay_seconds=1 if sources.settings.mass_deletion_threshold else 0,
-            shortest_mass_delay_seconds=0,
+            default_undo_seconds=0,
             mass_deletion_seconds=sources.settings.deletion_delay_seconds,
             user_object_classes=(),
             group_object_classes=(),

@@ -73,7 +73,7 @@ class GroupDeletion:
                 if deletion.refusal and is_built_in(name_of(entry)):
                     self._report_built_in(resource, entry, deletion.refusal[1])
                     continue
-                if deletion.action is DeletionAction.DELETE:
+                if deletion.is_final:
                     self.entries.wait_for_turn(resource, deletion)
                 elif deletion.action is DeletionAction.RETAIN:
                     self.warn_of_remaining_access(resource)

@@ -6,9 +6,9 @@ leaver in. `lldap.sshkeys` defines the mark that switches a key off.
 
 from dataclasses import dataclass
 
-from controller.access.lockout import describe_key_switch, keys_to_switch
 from controller.api.reasons import Reason
 from controller.harness import ReasonedError, Resource
+from controller.login.keys import describe_key_switch, keys_to_switch
 from controller.reconcilers.common.changes import Update
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.failures import Failures
