@@ -22,7 +22,7 @@ from informers import RestClient
 from sandbox.lldap.exchange import Response
 from sandbox.lldap.faults import answer, on
 from tests.support.bed import CALL_SECONDS, Bed
-from tests.support.kubebed import raw_answer, status_answer
+from tests.support.kubebed import NO_CRD, status_answer
 from tests.support.realbed import ShiftedClock
 
 
@@ -358,8 +358,8 @@ def test_forbidden_watched_namespace_keeps_replica_ready_also_during_a_later_out
 
 @pytest.mark.parametrize(
     "refusal",
-    [status_answer(403, "Forbidden", "cannot list"), raw_answer(404, b"404 page not found\n")],
-    ids=["no right", "no CRD"],
+    [status_answer(403, "Forbidden", "cannot list"), *NO_CRD.values()],
+    ids=["no right", *(f"no CRD on {each}" for each in NO_CRD)],
 )
 def test_unlistable_kind_fails_readyz_but_other_kinds_are_still_reconciled(refusal):
     bed, missing = ManagerBed(), [True]

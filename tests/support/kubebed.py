@@ -123,3 +123,10 @@ def on_write(answer, *, part="", times=10**6):
         return answer
 
     return before
+
+
+NO_CRD = {
+    "1.37": raw_answer(404, b"404 page not found\n"),
+    "1.38": status_answer(404, "NotFound", "404 page not found"),
+}
+"""The API server's response for a kind whose CRD is missing, by version of Kubernetes."""
