@@ -36,8 +36,12 @@ def test_every_form_of_a_key_is_switched_off_once_and_comes_back_exactly(value):
     assert (switched_off(off), switched_on(off)) == (off, value)
 
 
-def test_key_with_a_form_feed_is_switched_off_because_sshd_skips_that_character():
-    assert MARK in switched_off(f"ssh-ed25519 A\fAA{DATA[3:]}")
+@pytest.mark.parametrize("skipped", "\v\f\r")
+@pytest.mark.parametrize("place", [0, 1, 20])
+def test_key_is_switched_off_despite_a_character_that_sshd_skips(skipped, place):
+    value = f"ssh-ed25519 {DATA[:place]}{skipped}{DATA[place:]}"
+    assert switched_off(value) == value.replace(" ", f" {MARK}")
+    assert switched_on(switched_off(value)) == value
 
 
 @pytest.mark.parametrize("value", ["", "room AAAA 7", f"{MARK} text", f"see {MARK}x", "/9j/" * 200])
