@@ -175,6 +175,13 @@ def _normal(name):
     return re.sub(r"[-_.]+", "-", name).lower()
 
 
+def test_requirements_exclude_the_urllib3_that_has_advisories():
+    config = configparser.ConfigParser()
+    config.read(ROOT / "setup.cfg")
+    (lowest,) = re.findall(r"urllib3>=([\d.]+)", config["options"]["install_requires"])
+    assert tuple(map(int, lowest.split("."))) >= (2, 8, 1)
+
+
 def test_product_imports_only_declared_dependencies():
     assert imported(*PRODUCT) - declared() == set()
 
