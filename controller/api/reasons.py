@@ -358,10 +358,14 @@ class Reason(enum.StrEnum):
         "PasswordRejected",
         TERMINAL,
         (
-            "The password is empty, longer than 4,096 bytes, not UTF-8, or still encrypted by a "
-            "tool such as SOPS. The account keeps its earlier password."
+            "The password is empty, longer than 4,096 bytes, not UTF-8, still encrypted by a tool "
+            "such as SOPS, or a placeholder such as `${DANA_PASSWORD}`. The account keeps its "
+            "earlier password."
         ),
-        "Put another password into the Secret, or let the tool that applies it decrypt it.",
+        (
+            "Put another password into the Secret, or let the tool that applies the Secret decrypt "
+            "or replace the value."
+        ),
         (LLDAP_USER,),
     )
     LLDAP_UNAVAILABLE = (
