@@ -30,6 +30,15 @@ def account_command(
     return command_line(command, *usernames, *options, instance=instance)
 
 
+def adopt_privileged_command(usernames: Iterable[str], namespace: str, instance: str) -> str:
+    """Return the command that adopts members of built-in groups into those groups' `namespace`.
+
+    In any other namespace, the objects would need the built-in groups to be opened to it.
+    """
+    options = ("-n", namespace, "--invite", *FOLDER)
+    return account_command("adopt", *usernames, options=options, instance=instance)
+
+
 def user_command(command: str, username: str, namespace: str, instance: str) -> str:
     """Return a `kubectl lldap` command line for one LldapUser.
 

@@ -9,13 +9,15 @@ from collections.abc import Sequence
 from contextlib import suppress
 from typing import Final, NoReturn
 
+from controller.access.cacheview import CacheView
 from controller.access.lockout import is_locked_out, seems_locked_out
 from controller.api import LLDAP_GROUP, LLDAP_USER, RECONCILE_AT_ANNOTATION
 from controller.api.commands import command_line, folder_command, purge_command
 from controller.api.names import RECYCLE_BIN_ATTRIBUTE
 from controller.api.reasons import Reason
 from controller.commands.checks.owners import describe_coming_loss
-from controller.commands.cluster.connections import admins_of
+from controller.commands.checks.views import ViewBuilder
+from controller.commands.cluster.connections import admins_of, listed
 from controller.commands.cluster.installers import how_to_replace
 from controller.commands.cluster.owners import read_owner
 from controller.commands.refusals import describe_waiting_deletion
@@ -27,6 +29,7 @@ from controller.configuration.settings import Settings
 from controller.dispatch.errors import explain_probe
 from controller.harness import ready_of
 from controller.kubernetes.client import Kube
+from controller.kubernetes.resource import is_paused
 from controller.ownership.entries import Entry, admin_group_key, kind_of, name_of
 from controller.ownership.formerowner import noted_owner
 from controller.ownership.recyclestate import (
@@ -36,6 +39,7 @@ from controller.ownership.recyclestate import (
     listed_name,
     recycle_state,
 )
+from controller.reconcilers.recyclebin.candidates import cached_candidate
 from controller.reconcilers.recyclebin.holdthreshold import deleted_near, is_kept_by_hold
 from informers import ApiFailure, PatchType
 from lldap import Directory, GroupWithMembers, LldapError, NotFound, User
@@ -80,7 +84,7 @@ def _run(arguments: argparse.Namespace, servers: Servers, directory: Directory) 
     matches = (_find(waiting, name) or _refuse(servers, entries, name) for name in names)
     chosen = {_full_name(each): each for each in matches}
     if confirmed := waiting if arguments.confirm_all else [*chosen.values()]:
-        _confirm(servers, confirmed)
+        _confirm(servers, confirmed, _read_paused(servers, confirmed, directory))
         if held and chosen:
             _warn_of_coming_losses([each for each in waiting if _full_name(each) not in chosen])
     else:
@@ -218,7 +222,37 @@ def _describe_access(entry: Entry, state: RecycleState, *, is_admin: bool) -> st
     return f"{access}{', as an admin' if is_admin else ''}; {describe_coming_loss(entry, state)}"
 
 
-def _confirm(servers: Servers, chosen: Sequence[Recycled]) -> None:
+def _read_paused(servers: Servers, chosen: Sequence[Recycled], directory: Directory) -> CacheView:
+    """Return a view of lldap and of the paused objects that could restore the chosen entries.
+
+    The view also has the LldapGroups, because those of the built-in groups can forbid a restore. A
+    namespace that cannot be listed is skipped, so that it does not prevent the confirmation.
+    """
+    settings = servers.settings
+    builder = ViewBuilder(settings, servers.rest, servers.hash_key, servers.clock.now())
+    builder.view.mirror.fill(directory)
+    keys = {key for _, state in chosen for key in (state.owner_attr.key, state.successor) if key}
+    for namespace in {settings.virtual_group_namespace, *(key.split("/")[0] for key in keys)}:
+        with suppress(ApiFailure):
+            found = listed(servers.rest, namespace, (LLDAP_USER, LLDAP_GROUP))
+            builder.add(each for kind, each in found if kind is LLDAP_GROUP or is_paused(each))
+    return builder.view
+
+
+def _describe_confirmed(view: CacheView, entry: Entry, state: RecycleState) -> str:
+    """Return a sentence that says what the operator does with an entry that was just confirmed."""
+    label = describe_recycled(entry, state)
+    done = "disabled" if isinstance(entry, User) else "emptied"
+    candidate = cached_candidate(view, entry, state, for_deletion=False)
+    if candidate and is_paused(candidate) and not state.is_locked_out:
+        return (
+            f"{label} is NOT {done} yet, because the paused {candidate.kind} {candidate.key} would "
+            "restore it. To let the deletion go on, delete that object"
+        )
+    return f"{label} is being {done} now, and is deleted at {format_time(state.delete_at)}"
+
+
+def _confirm(servers: Servers, chosen: Sequence[Recycled], view: CacheView) -> None:
     """Confirm the deletions, by updating the recycle bin attribute of each account or group.
 
     The operator carries out the deletions later. Each entry is read again just before the write,
@@ -227,13 +261,13 @@ def _confirm(servers: Servers, chosen: Sequence[Recycled]) -> None:
     """
     complain(servers.describe())
     client = servers.client
-    for listed, former in chosen:
+    for known, former in chosen:
         state = None
         with suppress(NotFound):
-            entry = client.user(listed.id) if isinstance(listed, User) else client.group(listed.id)
+            entry = client.user(known.id) if isinstance(known, User) else client.group(known.id)
             state = recycle_state(entry)
         if not (state and state.can_be_confirmed and state.owner_attr == former.owner_attr):
-            label = describe_recycled(listed, former)
+            label = describe_recycled(known, former)
             say(
                 printable(
                     f"{label} was locked out, restored or deleted meanwhile, so it is skipped"
@@ -246,13 +280,7 @@ def _confirm(servers: Servers, chosen: Sequence[Recycled]) -> None:
             client.update_user(entry.id, insert=values)
         else:
             client.update_group(entry.id, insert=values)
-        say(
-            printable(
-                f"{describe_recycled(entry, state)} is being "
-                f"{'disabled' if isinstance(entry, User) else 'emptied'} now, and is deleted at "
-                f"{format_time(confirmed.delete_at)}"
-            )
-        )
+        say(printable(_describe_confirmed(view, entry, confirmed)))
     _request_full_refresh(servers)
 
 

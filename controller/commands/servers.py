@@ -118,6 +118,12 @@ class Servers:
         """The complete configuration. Raises ConfigError if any setting is invalid."""
         return load(self.environ, self.flags, self._detected)
 
+    @cached_property
+    def hash_key(self) -> bytes | None:
+        """The key with which the operator signs a status, or None if it has none."""
+        key_file = self.config.lldap_password_hash_key_file
+        return None if key_file is None else values.read_hash_key(key_file)
+
     @property
     def knows_lldap(self) -> bool:
         """Whether lldap's URL is set, by LLDAP_URL or --lldap-url."""

@@ -16,7 +16,6 @@ from controller.commands.plugin.reader import DiscoveryError
 from controller.commands.servers import Servers
 from controller.configuration.config import mistaken, require_own_namespace
 from controller.configuration.settings import Settings
-from controller.configuration.values import read_hash_key
 from informers import ApiFailure, RestClient
 from lldap import Session
 from lldap.passwords import Passwords
@@ -48,7 +47,7 @@ def connect_sources(servers: Servers) -> Iterator[Sources]:
     """Yield read-only clients of the cluster and lldap. Raises ConfigError and ApiFailure."""
     servers.use_operator()
     servers.before_lldap_write = raise_on_write
-    key_file = servers.config.lldap_password_hash_key_file
+    hash_key = servers.hash_key
     require_own_namespace(servers.environ, servers.flags)
     if servers.cluster.mistake is not None:
         why = f"is not set, and the namespace kube-system cannot be read. {BIND_THE_ROLE}"
@@ -60,7 +59,7 @@ def connect_sources(servers: Servers) -> Iterator[Sources]:
         rest=servers.rest.fenced(raise_on_write),
         session=servers.session,
         passwords=servers.passwords,
-        hash_key=None if key_file is None else read_hash_key(key_file),
+        hash_key=hash_key,
         now=servers.clock.now(),
         operator=servers.installed_operator,
         may_create_secrets=cache(partial(_may_create_secrets, servers)),

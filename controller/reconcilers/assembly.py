@@ -102,9 +102,7 @@ class Reconcilers:
             cache_view=access.cache_view,
             candidates=RestoreCandidates(
                 settings=deps.settings,
-                cache=deps.cache,
                 cache_view=access.cache_view,
-                ownership=deps.ownership,
                 live_successors=entry.deletion.live_successors,
             ),
             guard=deps.guard,

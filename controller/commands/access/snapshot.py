@@ -1,29 +1,22 @@
-"""Reads the cluster and lldap once for the `access` command.
-
-The data goes into the same kinds of caches that the running operator uses, so that the command can
-reuse the operator's membership logic.
-"""
+"""Reads the cluster and lldap once for the `access` command."""
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from controller.access.cacheview import CacheView
 from controller.access.edge import Edge
 from controller.access.generated import is_generated
 from controller.access.grants import parse_record, stored_values
-from controller.access.recovery import GrantRecords
 from controller.access.specs import group_name_of, named_groups, user_id_of
-from controller.api import KINDS, LLDAP_GROUP, LLDAP_MEMBERSHIP, LLDAP_USER, Kind
+from controller.api import LLDAP_GROUP, LLDAP_MEMBERSHIP, LLDAP_USER, Kind
+from controller.commands.checks.views import ViewBuilder
 from controller.commands.cluster.connections import pages
-from controller.commands.sources import PlanClock, Sources
+from controller.commands.sources import Sources
 from controller.harness import Object, Resource
-from controller.kubernetes.cache import SECRET_INDEXES, Cache, indexes, pair, stub_foreign
-from controller.kubernetes.client import GROUP_PATH, Kube
+from controller.kubernetes.cache import Cache, pair, stub_foreign
+from controller.kubernetes.client import GROUP_PATH
 from controller.kubernetes.resource import is_suspended
-from controller.ownership.ownership import Ownership
-from controller.ownership.recyclestate import index_key
-from controller.ownership.signature import Signer
-from informers import Lister, ListWatch, Store
-from informers.objects import key_of
+from informers import ListWatch
 from lldap import Client, Mirror
 from lldap.names import group_key
 
@@ -37,36 +30,21 @@ def read_snapshot(sources: Sources) -> CacheView:
 
     Raises ApiFailure if the cluster cannot be read, and LldapError if lldap cannot be read.
     """
-    settings = sources.settings
-    signer = Signer(sources.hash_key)
-    stores = {kind.kind: Store(indexes(kind, settings.instance)) for kind in KINDS}
-    listers = {name: Lister(store) for name, store in stores.items()}
-    cache = Cache(listers, Lister(Store(SECRET_INDEXES)))
+    builder = ViewBuilder(sources.settings, sources.rest, sources.hash_key, sources.now)
+    view = builder.view
     admissions: dict[str, Resource | None] = {}
     for kind in (LLDAP_USER, LLDAP_GROUP):
-        for obj in _objects(sources, kind):
-            stores[kind.kind].set(key_of(obj), obj)
-    mirror = Mirror(settings.own_user, index_key, clock=PlanClock(sources.now))
-    mirror.refresh(Client(sources.session, ids_first=True), cache.usernames())
-    for obj in _objects(sources, LLDAP_MEMBERSHIP):
+        builder.add(map(Resource, _objects(sources, kind)))
+    view.mirror.refresh(Client(sources.session, ids_first=True), view.cache.usernames())
+    for each in map(Resource, _objects(sources, LLDAP_MEMBERSHIP)):
         # Most objects are LldapMemberships generated for spec.groups. Where possible, record only
         # that they exist, because the command may run within the memory limit of the operator's
         # Pod.
-        each = Resource(obj)
-        if (user := _generated_for(cache, each)) and not _lacks_grant(mirror, each):
+        if (user := _generated_for(view.cache, each)) and not _lacks_grant(view.mirror, each):
             admissions[pair(user_id_of(each), group_name_of(each))] = user
         else:
-            stores[LLDAP_MEMBERSHIP.kind].set(key_of(obj), obj)
-    return CacheView(
-        settings=settings,
-        cache=cache,
-        mirror=mirror,
-        ownership=Ownership(settings, cache, Kube(sources.rest), signer, mirror),
-        signer=signer,
-        records=GrantRecords(signer, settings.instance),
-        now=sources.now,
-        admissions=admissions,
-    )
+            builder.add([each])
+    return replace(view, admissions=admissions)
 
 
 def _objects(sources: Sources, kind: Kind) -> Iterator[Object]:

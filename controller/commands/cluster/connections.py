@@ -2,7 +2,7 @@
 
 import enum
 import os
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
 from controller.api import KINDS, Kind
@@ -125,13 +125,15 @@ def opaque_clients(permits: int = 1) -> list[opaque.Client]:
 PAGE = 500
 
 
-def listed(rest: RestClient, namespace: str | None) -> Iterator[tuple[Kind, Resource]]:
-    """Yield the objects of the operator's kinds in `namespace`, or in all namespaces for None.
+def listed(
+    rest: RestClient, namespace: str | None, kinds: Iterable[Kind] = KINDS
+) -> Iterator[tuple[Kind, Resource]]:
+    """Yield the objects of these kinds in `namespace`, or in all namespaces for None.
 
     A kind whose CRD is not installed is skipped. Raises ApiFailure.
     """
     scope = "" if namespace is None else f"/namespaces/{namespace}"
-    for kind in KINDS:
+    for kind in kinds:
         source = ListWatch(rest, f"{GROUP_PATH}{scope}/{kind.plural}")
         try:
             for page in pages(source):

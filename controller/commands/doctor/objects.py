@@ -13,6 +13,7 @@ from controller.api.reasons import Reason
 from controller.commands.checks.owners import owned_entries
 from controller.commands.checks.secrets import OWN_SECRET, find_shared_passwords
 from controller.commands.checks.unixids import ADVICE, describe_shared_ids
+from controller.commands.checks.views import ViewBuilder
 from controller.commands.cluster.connections import listed
 from controller.commands.cluster.installers import how_to_allow_secrets
 from controller.commands.cluster.permissions import may_create_secrets
@@ -140,6 +141,10 @@ class ObjectChecks:
         returned = undone.check_undone_changes(site, findings)
         if not is_rebuilt:
             owners.check_owners(site, findings, reported=returned)
+        builder = ViewBuilder(site.settings, self._rest, self._servers.hash_key, site.now)
+        builder.add(site.objects)
+        builder.view.mirror.fill(site.directory)
+        owners.check_undeclared_privileges(builder.view, findings)
         owners.check_invitations(site, findings)
         adoption.check_adoptable_accounts(site, findings)
         for shared in describe_shared_ids(site.entries):

@@ -5,10 +5,12 @@ An example is an account that can still log in although its LldapUser was delete
 
 from collections import defaultdict
 
+from controller.access.cacheview import CacheView
 from controller.access.lockout import seems_locked_out
 from controller.access.privileges import gives_privileges
+from controller.access.undeclared import undeclared_built_in_groups
 from controller.api import webui
-from controller.api.commands import FOLDER, account_command, command_line
+from controller.api.commands import adopt_privileged_command, command_line
 from controller.api.names import FORMER_OWNER_ATTRIBUTE, OWNER_ATTRIBUTE, RECYCLE_BIN_ATTRIBUTE
 from controller.commands.checks.owners import invited, label_of
 from controller.commands.doctor.findings import DoctorFindings
@@ -79,9 +81,8 @@ def check_owners(site: Inventory, findings: DoctorFindings, *, reported: list[Us
         fix = f"apply their files. To keep them without objects, {clear}"
         findings.note("owners", f"owned by objects that no longer exist: {join_names(dead)}", fix)
     if privileged:
-        # In another namespace, the objects would need the built-in groups opened to it.
-        options = ("-n", site.settings.virtual_group_namespace, "--invite", *FOLDER)
-        adopt = account_command("adopt", *privileged, options=options, instance=instance)
+        trusted = site.settings.virtual_group_namespace
+        adopt = adopt_privileged_command(privileged, trusted, instance)
         findings.note(
             "privileged accounts",
             f"no object for {join_names([*privileged.values()])}",
@@ -90,6 +91,23 @@ def check_owners(site: Inventory, findings: DoctorFindings, *, reported: list[Us
         )
     else:
         findings.ok("privileged accounts", "no other member of a built-in group lacks an LldapUser")
+
+
+def check_undeclared_privileges(view: CacheView, findings: DoctorFindings) -> None:
+    """Report the people who have an LldapUser, and were put into a built-in group by hand."""
+    found = [
+        f"{user.id} ({', '.join(sorted(each.display_name for each in groups))})"
+        for user in sorted(view.mirror.users(), key=name_of)
+        if view.owner(user) and (groups := undeclared_built_in_groups(view, user))
+    ]
+    if found:
+        findings.note(
+            "privileged accounts",
+            "these have an LldapUser, but no object declares their built-in group: "
+            + join_names(found),
+            "declare the membership, as docs/guides/admins.md describes. If an account should not "
+            f"be in the group, {webui.remove_from_group('the account')}",
+        )
 
 
 def _report_copied_owners(site: Inventory, findings: DoctorFindings) -> list[User]:

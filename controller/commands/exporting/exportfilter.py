@@ -6,6 +6,7 @@ from dataclasses import replace
 
 from controller.access.grants import Grant, Source, parse_record, stored_values
 from controller.api import LLDAP_ATTRIBUTE_SCHEMA, LLDAP_GROUP, Target, webui
+from controller.api.commands import adopt_privileged_command
 from controller.api.names import OWNER_ATTRIBUTE
 from controller.commands.terminal.text import counted, join_names, quoted
 from controller.commands.writing.existing import Existing
@@ -49,6 +50,7 @@ class ExportFilter:
         self._existing = existing
         self._undeclared = undeclared
         self._groups = {group.id: group for group in whole.groups}
+        self._built_in = [group for group in whole.groups if name_of(group) in BUILT_IN_GROUPS]
 
     def without_declared_users(self, selected: Directory) -> Directory:
         """Report entries that already have an object, and drop such users if `undeclared` is set.
@@ -148,6 +150,32 @@ class ExportFilter:
             names = join_names(sorted(leavers))
             self._report.note(f"accounts whose object was deleted: {names}. {result}")
         return replace(selected, users=[u for u in selected.users if keep or u.id not in leavers])
+
+    def without_protected(self, selected: Directory) -> Directory:
+        """Report and drop the accounts for which a built-in group would have to be opened.
+
+        Such a group would have to allow the namespace of the account's manifest. Anybody who may
+        write objects in a namespace that lldap_admin allows can make admins.
+        """
+        protected = sorted(each.id for each in selected.users if self._is_protected(each))
+        if protected:
+            place = self._place
+            adopt = adopt_privileged_command(protected, place.virtual_namespace, place.instance)
+            self._report.note(
+                "these members of built-in groups are left out, because such a group does not "
+                f"allow their namespace: {join_names(protected)}. They stay as they are in lldap. "
+                f"To manage them, run {adopt}"
+            )
+        return replace(selected, users=[u for u in selected.users if u.id not in protected])
+
+    def _is_protected(self, user: User) -> bool:
+        written = self._existing.find_entry(user)
+        namespace = (written and written.namespace) or self._place.namespace
+        return namespace != self._place.virtual_namespace and any(
+            user.id in group.members
+            and not self._live_objects.built_in_allows(name_of(group), namespace)
+            for group in self._built_in
+        )
 
     def without_new_groups(self, selected: Directory, *, but: Collection[str]) -> Directory:
         """Report and drop the ordinary groups that have neither an object nor a file.

@@ -9,7 +9,6 @@ controller/ownership/adoption.py and controller/access/privileges.py.
 
 from collections.abc import Sequence
 
-from controller.access.specs import allows
 from controller.commands.terminal.text import join_names
 from controller.commands.writing.manifest import Manifest
 from controller.commands.writing.manifests import Content
@@ -165,8 +164,7 @@ def _is_closed(group: Group, namespace: str, content: Content) -> bool:
 def _allows(group: Group, namespace: str, content: Content) -> bool:
     if name_of(group) not in BUILT_IN_GROUPS:
         return content.live_objects.admits(group, namespace)
-    found = content.live_objects.built_in(name_of(group))
-    return found is not None and allows(found, namespace)
+    return content.live_objects.built_in_allows(name_of(group), namespace)
 
 
 def _groups_of(user: User, content: Content) -> list[GroupWithMembers]:

@@ -9,6 +9,7 @@ from contextlib import suppress
 from functools import cached_property
 from typing import Final
 
+from controller.access.grants import Source, parse_record, stored_values
 from controller.access.specs import named_groups
 from controller.api.commands import command_line, folder_command
 from controller.commands.checks.owners import how_to_restore
@@ -86,6 +87,29 @@ class Accounts:
         built_in = ", ".join(sorted(groups & BUILT_IN_GROUPS))
         role = "is an admin" if LLDAP_ADMIN in groups else "may be an application"
         return [f"{name} {role}: the account is in {built_in}.", *doubts] if built_in else doubts
+
+    def describe_lost_privileges(self, user: Resource) -> list[str]:
+        """Return a warning that names the built-in groups which enabling would not give back.
+
+        The account's record of grants shows which memberships an object declares. spec.groups alone
+        does not, because a built-in group may refuse the LldapUser's namespace. It counts only for
+        an LldapUser that has yet to adopt its account.
+        """
+        name = lldap_name_of(user)
+        with suppress(*UNREADABLE):
+            if self.serves(user) and (account := self.find(name)):
+                grants = parse_record(stored_values(account)).all_grants()
+                declared = {e.group_id for e in grants if e.source is Source.GROUPS or e.by}
+                named = () if OwnershipStatus(user.recorded).uuid else named_groups(user)
+                groups = self._servers.client.user_groups(name)
+                by_hand = {groups[each] for each in groups.keys() - declared}.difference(named)
+                if lost := ", ".join(sorted(by_hand & BUILT_IN_GROUPS)):
+                    warning = (
+                        f"Enabling {name} will not put the account back into {lost}, because no "
+                        "object declares that membership."
+                    )
+                    return [warning]
+        return []
 
     def describe_photo(self, user: Resource) -> list[str]:
         """Return a note if the account's photo makes it expensive to keep the account disabled.

@@ -225,7 +225,9 @@ class _Disable:
     def ask(self, users: list[Resource]) -> None:
         accounts = self._users.accounts
         who = ", ".join(f"{lldap_name_of(each)} (LldapUser {each.key})" for each in users)
-        notes = [note for each in users for note in accounts.describe_privileges(each)]
+        notes = []
+        for each in users:
+            notes += accounts.describe_privileges(each) + accounts.describe_lost_privileges(each)
         notes += [
             f"The new LldapUser {each.key} is invited to adopt the account. Whoever may edit that "
             "object can enable the account again, and set its password."

@@ -134,6 +134,11 @@ class LiveObjects:
             (LLDAP_GROUP.kind, f"{self.settings.virtual_group_namespace}/{name}")
         )
 
+    def built_in_allows(self, group: str, namespace: str) -> bool:
+        """Return whether the built-in group's LldapGroup is known to allow `namespace`."""
+        found = self.built_in(group)
+        return found is not None and allows(found, namespace)
+
     def is_recorded_here(self, reason: Grant, instance: str) -> bool:
         """Return whether this operator, rather than another installation, may have made the grant.
 

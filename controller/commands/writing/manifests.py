@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 from typing import Any, Final, NamedTuple
 
 from controller.access.admins import POWERS
-from controller.access.specs import ALLOWED_NAMESPACES, allows
+from controller.access.specs import ALLOWED_NAMESPACES
 from controller.api import (
     API_VERSION,
     DEFAULT_INSTANCE,
@@ -251,8 +251,8 @@ class _ManifestBuilder:
             members = [user for user in group.members if user in users]
             joining = {users[user].namespace for user in members}
             for made in self._group(key, label):
-                live = self._content.live_objects.built_in(key)
-                needed = {n for n in joining - {made.namespace} if not (live and allows(live, n))}
+                live = self._content.live_objects
+                needed = {n for n in joining - {made.namespace} if not live.built_in_allows(key, n)}
                 # The operator creates the LldapGroups of built-in groups itself. Such a group needs
                 # a manifest only if it must allow additional namespaces.
                 if needed or key not in BUILT_IN_GROUPS:

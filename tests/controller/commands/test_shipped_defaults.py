@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 
+from controller.api.names import SUCCESSOR_ANNOTATION
 from informers import RestClient
 from sandbox.apiserver.transport import InProcessTransport
 from sandbox.lldap import faults
@@ -235,6 +236,61 @@ def test_doctors_adopt_command_leaves_an_admins_ordinary_groups_to_the_people(ad
     assert (admin.logs_in("ann"), "ann" in admin.web_ui.members("lldap_admin")) == (True, True)
 
 
+@pytest.mark.parametrize("group", ["lldap_admin", READERS])
+@pytest.mark.parametrize("has_file", [False, True], ids=["no file", "file from before"])
+def test_adopting_a_whole_lldap_opens_no_built_in_group(admin, group, has_file):
+    """These are the commands of "From a running lldap", and then the command that they advise."""
+    for name in ("ann", "ulla"):
+        admin.web_ui.make_user(name)
+    admin.web_ui.make_group("staff", "ann", "ulla")
+    if has_file:
+        admin.must("adopt --namespace people --output accounts")
+    admin.web_ui.add("ann", group)
+    said = admin.must("adopt --namespace people --output accounts --invite")
+    admin.apply()
+    admin.bed.user("joe", "people", groups=[group])
+    wait(admin.bed)
+    assert ("joe" in admin.web_ui.members(group), admin.opened_groups()) == (False, [])
+    assert admin.bed.ready(USER, "ulla") == VERIFIED
+    assert "does not allow their namespace: ann. " in said
+    if not has_file:
+        admin.follow(said, "adopt")
+        admin.apply()
+        assert (admin.bed.ready(USER, "ann", TRUSTED), admin.opened_groups()) == (VERIFIED, [])
+    assert admin.web_ui.members("staff") == {"ann", "ulla"}
+    assert (admin.logs_in("ann"), "ann" in admin.web_ui.members(group)) == (True, True)
+
+
+def test_adopt_takes_an_admin_whose_group_allows_the_namespace_or_whose_file_is_trusted(admin):
+    allowed = {"spec": {"allowedNamespaces": ["people"]}}
+    admin.bed.merge(GROUP, "default--lldap-strict-readonly", allowed, TRUSTED)
+    admin.web_ui.make_user("ann", "lldap_admin")
+    admin.web_ui.make_user("reader", READERS)
+    admin.web_ui.make_user("both", READERS, "lldap_admin")
+    admin.must(f"adopt ann -n {TRUSTED} --output accounts")
+    said = admin.must("adopt --namespace people --output accounts --invite")
+    admin.apply()
+    assert "does not allow their namespace: both. " in said
+    assert admin.bed.ready(USER, "ann", TRUSTED) == admin.bed.ready(USER, "reader") == VERIFIED
+
+
+def test_group_that_adopt_has_opened_can_be_closed_without_losing_the_admin(admin):
+    """These are the steps of "From 0.16.0" in docs/run/upgrade.md."""
+    bed = admin.bed
+    admin.web_ui.make_user("ann", "lldap_admin")
+    admin.must("adopt ann --namespace people --output accounts --invite")
+    admin.apply()
+    (opened,) = admin.opened_groups()
+    bed.annotate(USER, "ann", SUCCESSOR_ANNOTATION, f"{TRUSTED}/ann")
+    bed.apply(USER, "ann", bed.get(USER, "ann")["spec"], TRUSTED)
+    wait(bed)
+    admin.delete("ann")
+    bed.merge(GROUP, opened["metadata"]["name"], {"spec": {"allowedNamespaces": None}}, TRUSTED)
+    bed.run(120, step=10)
+    assert (bed.ready(USER, "ann", TRUSTED), admin.opened_groups()) == (VERIFIED, [])
+    assert (admin.logs_in("ann"), "ann" in admin.web_ui.members("lldap_admin")) == (True, True)
+
+
 def test_adopt_into_operators_namespace_takes_groups_that_are_named_or_have_an_object(admin):
     admin.bed.group("ops", "people", allowedNamespaces=[TRUSTED])
     wait(admin.bed)
@@ -282,7 +338,7 @@ def test_adopt_sends_only_members_of_built_in_groups_to_the_trusted_namespace(ad
     admin.web_ui.make_user("alice", "lldap_admin")
     admin.web_ui.make_user("ulla")
     admin.web_ui.make_group("chess", "alice", "ulla")
-    said = admin.must("adopt --output accounts", 2)
+    said = admin.must("adopt alice --output accounts", 2)
     assert 'may not adopt user "alice". ' in said
     (flags,) = re.findall("for only them, with (.*) and a folder", said)
     admin.must(f"adopt alice --output accounts {flags}")

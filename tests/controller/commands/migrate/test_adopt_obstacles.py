@@ -106,7 +106,8 @@ def test_adopt_writes_nothing_if_target_namespace_is_not_allowed_to_adopt(cli_be
     Path("lldap").mkdir()
     Path("lldap/kustomization.yaml").write_text("namespace: auth\nresources: []\n")
     said = cli_bed.must("adopt --output lldap", code=2)
-    assert 'may not adopt group "chess", user "walt".' in said
+    assert 'may not adopt group "chess".' in said
+    assert "does not allow their namespace: walt. " in said
     assert "belong in the namespace people" in said
     assert [each.name for each in Path("lldap").iterdir()] == ["kustomization.yaml"]
     assert "may not adopt" not in cli_bed.must("adopt plain --output lldap")

@@ -162,7 +162,8 @@ def adopt_everybody(bed, namespace):
 def test_adopt_says_that_it_gives_away_admin_rights_and_how_to_avoid_that():
     bed, directory = peopled(adoption=Adoption.NEVER)
     bed.settle()
-    found = adopt_everybody(bed, "team-a")
+    words = "adopt", "boss", "zoe", "--invite", "-n", "team-a"
+    found = run_on(bed, *words, environ=settings_of(bed))
     assert found.code == 0
     assert (
         'group "lldap_admin" allows team-a: whoever may write objects there can put accounts into '
