@@ -1,0 +1,193 @@
+"""Tests that an account is deleted after its five minutes without being locked out first."""
+
+import pytest
+
+from controller.api.names import PAUSED_ANNOTATION
+from sandbox.lldap import faults
+from tests.controller.reconcilers.massdeletion.helpers import FLUX, access, delete, fates, with_ann
+from tests.controller.reconcilers.recyclebin.helpers import GROUP, USER
+from tests.support.accounts import calls_of, only, refused
+from tests.support.commandline import run_on
+from tests.support.directory import Directory
+from tests.support.kubebed import status_answer
+from tests.support.leavers import OWN, deliver_events, logged_in
+
+NEW_PASSWORD = "/auth/opaque/register/start"
+both_releases = pytest.mark.parametrize("is_older", [False, True], ids=["0.6.4", "older"])
+
+
+def leaver(**options):
+    """Return a bed on which ann's five minutes have just begun."""
+    bed = with_ann(**options)
+    delete(bed, ["ann"], gap=3)
+    bed.clear_logs()
+    return bed
+
+
+def confirm(bed):
+    assert run_on(bed, "deletions", "--confirm", "ann").code == 0
+
+
+@both_releases
+def test_due_account_is_deleted_with_one_write(is_older):
+    bed = leaver(is_before_0_6_4=is_older)
+    bed.run(305, step=5)
+    assert (fates(bed, ["ann"]), bed.mutations()) == ("g", ["deleteUser"])
+
+
+def test_deletion_updates_member_count_and_deletes_the_generated_secret():
+    bed = with_ann(spec={"passwordPolicy": "Generate"})
+    bed.group("band")
+    bed.run(1)
+    Directory(bed).add("ann", "band")
+    delete(bed, ["ann"], gap=3)
+    bed.run(295, step=5)
+
+    def shown():
+        return bed.get(GROUP, "band")["status"]["memberCount"], bed.exists("Secret", "ann-password")
+
+    assert shown() == (1, True)
+    bed.run(40, step=2)
+    assert shown() == (0, False)
+
+
+@both_releases
+@pytest.mark.parametrize("operation", [NEW_PASSWORD, "updateUser", "removeUserFromGroup"])
+def test_account_is_deleted_although_lldap_refuses_a_write_of_the_lock_out(operation, is_older):
+    bed = leaver(is_before_0_6_4=is_older)
+    bed.lldap.hooks.append(refused(operation, "not now"))
+    bed.run(305, step=5)
+    assert fates(bed, ["ann"]) == "g"
+
+
+def test_admin_is_deleted_without_a_new_password_if_lldap_ends_sessions_itself():
+    bed = leaver()
+    Directory(bed).add("ann", "lldap_admin")
+    (session,) = logged_in(bed, ["ann"])
+    bed.lldap.hooks.append(refused(NEW_PASSWORD, "not now"))
+    bed.run(285, step=5)
+    assert (fates(bed, ["ann"]), session.rights()) == ("g", "none")
+
+
+def test_account_is_deleted_although_its_earlier_lock_out_keeps_failing():
+    bed = leaver()
+    bed.lldap.hooks.append(refused(NEW_PASSWORD, "not now"))
+    confirm(bed)
+    bed.run(200, step=5)
+    said = " ".join(run_on(bed, "doctor").said.split())
+    assert "ann" in said.partition("can still log in")[2]
+    bed.run(400, step=5)
+    assert fates(bed, ["ann"]) == "g"
+
+
+@pytest.mark.parametrize("obstacle", ["lldap", "Secret"])
+def test_account_is_locked_out_if_its_deletion_is_refused(obstacle):
+    bed = leaver(spec={"passwordPolicy": "Generate"})
+    (session,) = logged_in(bed, ["ann"])
+    if obstacle == "lldap":
+        bed.lldap.hooks.append(refused("deleteUser", "not now"))
+    else:
+        failure = status_answer(500, "InternalError")
+        bed.api_transport.before = lambda call: failure if "/secrets/" in call.path else None
+    bed.run(290, step=5)
+    assert (fates(bed, ["ann"]), access(bed)[1]) == ("b", set())
+    assert (bed.login("ann", OWN), session.rights()) == (401, "none")
+    bed.lldap.hooks.clear()
+    bed.api_transport.before = lambda _call: None
+    bed.run(330, step=10)
+    assert fates(bed, ["ann"]) == "g"
+
+
+def test_account_is_locked_out_before_a_deletion_without_a_response_is_repeated():
+    seen = []
+
+    def lose(call, forward):
+        seen.append(access(bed))
+        return faults.lose_request(call, forward)
+
+    bed = leaver()
+    bed.lldap.hooks.append(faults.on("deleteUser", lose, times=2))
+    bed.run(330, step=5)
+    assert (seen, fates(bed, ["ann"])) == ([(True, {"choir"}), (False, set())], "g")
+
+
+def test_deletion_whose_response_is_lost_is_not_followed_by_a_lock_out():
+    bed = leaver()
+    bed.lldap.hooks.append(only("deleteUser", faults.lose_answer))
+    bed.run(330, step=5)
+    assert (Directory(bed).has_user("ann"), calls_of(bed, "updateUser")) == (False, [])
+
+
+def test_paused_object_keeps_its_account_but_a_lock_out_that_has_begun_is_finished():
+    bed = leaver()
+    bed.lldap.hooks.append(refusal := refused(NEW_PASSWORD, "not now"))
+    confirm(bed)
+    bed.run(5)
+    bed.user("ann", "team-a", object="renamed", annotations={PAUSED_ANNOTATION: "true"}, **FLUX)
+    bed.run(330, step=10)
+    bed.lldap.hooks.remove(refusal)
+    bed.run(330, step=10)
+    assert (fates(bed, ["ann"]), access(bed)) == ("b", (False, set()))
+
+
+def test_object_that_the_informer_has_not_seen_yet_keeps_its_account(monkeypatch):
+    bed = leaver()
+    (reflector,) = bed.operator.informers[USER].reflectors
+    monkeypatch.setattr(reflector, "step", lambda: 1.0)
+    bed.user("ann", **FLUX)
+    bed.run(320, step=5)
+    assert (fates(bed, ["ann"]), access(bed)[0]) == ("b", True)
+
+
+@pytest.mark.parametrize("fails", [False, True], ids=["usual", "failing lock-out"])
+def test_attribute_that_waited_for_the_account_is_deleted_with_it(fails):
+    bed = with_ann()
+    bed.schema("room", deletionPolicy="Delete")
+    bed.user("ann", attributes=[{"name": "room", "value": ["7"]}], **FLUX)
+    bed.run(3)
+    delete(bed, ["ann"], gap=3)
+    bed.delete("LldapAttributeSchema", "user-room")
+    bed.run(5)
+    assert "room" in bed.operator.mirror.schema().user
+    if fails:
+        bed.lldap.hooks.append(refused(NEW_PASSWORD, "not now"))
+    bed.run(330, step=5)
+    assert (fates(bed, ["ann"]), "room" in bed.operator.mirror.schema().user) == ("g", False)
+
+
+def test_entry_of_a_mass_deletion_is_not_deleted_directly_after_an_outage():
+    bed = with_ann(others=3)
+    delete(bed, ["ann", "p00", "p01"])
+    bed.run(5)
+    bed.clock.advance(8 * 86400)
+    bed.start()
+    bed.run(10)
+    assert (fates(bed, ["ann"]), access(bed)) == ("b", (False, set()))
+
+
+# --- an older lldap ----------------------------------------------------------------------------
+
+
+def test_admin_is_logged_out_of_an_older_lldap_before_the_deletion():
+    bed = leaver(is_before_0_6_4=True)
+    Directory(bed).add("ann", "lldap_admin")
+    (session,) = logged_in(bed, ["ann"])
+    bed.run(290, step=5)
+    assert (fates(bed, ["ann"]), session.rights()) == ("g", "none")
+
+
+def test_admin_whose_earlier_lock_out_was_interrupted_is_logged_out_before_the_deletion():
+    """ann has left lldap_admin, and her object is enabled and deleted before her logout."""
+    bed = with_ann(is_before_0_6_4=True)
+    Directory(bed).add("ann", "lldap_admin")
+    (session,) = logged_in(bed, ["ann"])
+    bed.lldap.hooks.append(refusal := refused(NEW_PASSWORD, "not now"))
+    bed.user("ann", disabled=True, **FLUX)
+    bed.run(3)
+    bed.user("ann", disabled=False, **FLUX)
+    bed.delete(USER, "ann")
+    deliver_events(bed)
+    bed.run(30, step=3)
+    bed.lldap.hooks.remove(refusal)
+    bed.run(700, step=10)
+    assert (fates(bed, ["ann"]), session.rights()) == ("g", "none")
