@@ -73,3 +73,4 @@ class UpgradePage:
     apply_raw_manifest = _text(_UPGRADE, "deploy/install.yaml")
     change_lldaps_image = _text(_UPGRADE, "lldap-server")
     end_logins_of_leavers = _text(_UPGRADE, "reconcile-at")
+    list_passwords_from_git = _text(_UPGRADE, "base64decode")
