@@ -244,7 +244,7 @@ def _describe_confirmed(view: CacheView, entry: Entry, state: RecycleState) -> s
     label = describe_recycled(entry, state)
     done = "disabled" if isinstance(entry, User) else "emptied"
     candidate = cached_candidate(view, entry, state, for_deletion=False)
-    if candidate and is_paused(candidate) and not state.is_locked_out:
+    if candidate and is_paused(candidate):
         return (
             f"{label} is NOT {done} yet, because the paused {candidate.kind} {candidate.key} would "
             "restore it. To let the deletion go on, delete that object"

@@ -274,6 +274,18 @@ def test_adopt_takes_an_admin_whose_group_allows_the_namespace_or_whose_file_is_
     assert admin.bed.ready(USER, "ann", TRUSTED) == admin.bed.ready(USER, "reader") == VERIFIED
 
 
+@pytest.mark.parametrize("namespace", ["people", TRUSTED])
+def test_adopt_that_cannot_read_the_cluster_takes_admins_only_into_their_namespace(
+    admin, namespace
+):
+    admin.web_ui.make_user("ann", "lldap_admin")
+    api = admin.bed.operators_transport()
+    api.before = lambda _call: status_answer(403, "Forbidden")
+    ran = admin.run(f"adopt -n {namespace}", rest=RestClient(api, call_seconds=CALL_SECONDS))
+    assert "the cluster cannot be read" in ran.said
+    assert ("username: ann" in ran.out) == (namespace == TRUSTED)
+
+
 def test_group_that_adopt_has_opened_can_be_closed_without_losing_the_admin(admin):
     """These are the steps of "From 0.16.0" in docs/run/upgrade.md."""
     bed = admin.bed

@@ -130,6 +130,29 @@ def test_paused_object_keeps_its_account_but_a_lock_out_that_has_begun_is_finish
     assert (fates(bed, ["ann"]), access(bed)) == ("b", (False, set()))
 
 
+def test_paused_object_keeps_its_account_although_its_namespace_may_no_longer_be_listed():
+    bed = leaver()
+    bed.lldap.hooks.append(refused(NEW_PASSWORD, "not now"))
+    confirm(bed)
+    bed.run(5)
+    bed.user("ann", annotations={PAUSED_ANNOTATION: "true"}, **FLUX)
+    bed.run(1)
+    forbidden = status_answer(403, "Forbidden")
+    bed.api_transport.before = lambda call: (
+        forbidden if "/namespaces/team-a/lldapusers" in call.path else None
+    )
+    bed.run(620, step=10)
+    assert fates(bed, ["ann"]) == "b"
+
+
+def test_refused_deletion_of_a_locked_out_account_is_sent_once_for_each_retry(caplog):
+    bed = leaver()
+    confirm(bed)
+    bed.lldap.hooks.append(refused("deleteUser", "not now"))
+    bed.run(320, step=5)
+    assert len(calls_of(bed, "deleteUser")) == caplog.text.count("has to wait") > 0
+
+
 def test_object_that_the_informer_has_not_seen_yet_keeps_its_account(monkeypatch):
     bed = leaver()
     (reflector,) = bed.operator.informers[USER].reflectors

@@ -2,12 +2,13 @@
 
 import pytest
 
+from controller.api import LLDAP_USER
 from controller.api.names import DRY_RUN_ANNOTATION, PAUSED_ANNOTATION, RESET_PASSWORD_ANNOTATION
 from tests.support import backups
 from tests.support.access import groups_of
 from tests.support.accounts import reference
 from tests.support.bed import Bed
-from tests.support.directory import Directory, invitation
+from tests.support.directory import Directory, invitation, owner_attr
 from tests.support.leavers import OWN, logged_in
 from tests.support.sshkeys import key
 
@@ -34,6 +35,11 @@ def without_object(**options):
     backups.force_delete(bed, USER, "ann")
     bed.run(1)
     return bed
+
+
+def add_finalizer(bed, name):
+    """Give the object its finalizer before any reconcile, as a restore from a backup does."""
+    bed.merge(USER, name, {"metadata": {"finalizers": [LLDAP_USER.finalizer]}})
 
 
 def is_admin(bed):
@@ -125,11 +131,7 @@ def test_deleting_the_new_object_deletes_the_account_only_after_a_lock_out(is_re
     if is_reconciled:
         bed.run(3)
     else:
-        bed.merge(
-            USER,
-            "ann",
-            {"metadata": {"finalizers": bed.get(USER, "bob")["metadata"]["finalizers"]}},
-        )
+        add_finalizer(bed, "ann")
     bed.delete(USER, "ann")
     bed.run(10)
     assert Directory(bed).has_user("ann") is not disabled
@@ -147,8 +149,7 @@ def test_new_object_changes_nothing_while_it_is_paused_or_in_dry_run(annotation)
 def test_dry_run_of_the_new_objects_deletion_shows_that_it_deletes_the_account():
     bed = without_object()
     bed.user("ann", disabled=True, annotations={DRY_RUN_ANNOTATION: "true"})
-    finalizers = bed.get(USER, "bob")["metadata"]["finalizers"]
-    bed.merge(USER, "ann", {"metadata": {"finalizers": finalizers}})
+    add_finalizer(bed, "ann")
     bed.delete(USER, "ann")
     bed.run(5)
     assert ("delete user ann" in bed.message(USER, "ann"), bed.mutations()) == (True, [])
@@ -160,6 +161,17 @@ def test_object_with_another_name_or_namespace_changes_nothing(name, namespace):
     bed.user("ann", namespace, object=name, disabled=True)
     bed.run(3)
     assert (bed.mutations(), is_admin(bed)) == ([], True)
+
+
+def test_deleted_object_does_not_take_back_the_operators_own_account():
+    bed = with_admin()
+    Directory(bed).set_owner_attr("admin", former := owner_attr("old-uid", "admin"))
+    bed.run(20, step=10)
+    bed.user("admin", disabled=True)
+    add_finalizer(bed, "admin")
+    bed.delete(USER, "admin")
+    bed.run(10)
+    assert (Directory(bed).owner_attr("admin"), bed.mutations()) == (former, [])
 
 
 def test_account_that_was_retained_before_its_promotion_stays_out_of_reach():
