@@ -1,3 +1,3 @@
 """The version number of this release of the operator."""
 
-VERSION = "0.16.0"
+VERSION = "0.17.0"

@@ -26,6 +26,7 @@ RELEASES = (
     ("0.13.0", "67425d96"),
     ("0.14.0", "c9bf3d53"),
     ("0.15.0", "fa7d507d"),
+    ("0.16.0", "2bef868a"),
 )
 """Each release's version and commit, oldest first. Two commits were released as 0.1.0."""
 

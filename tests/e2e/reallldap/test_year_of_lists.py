@@ -146,7 +146,7 @@ class Institute:
         self.apply()
         self.check()
         assert "0 new, 0 changed" in self.type(self._script)
-        self.type("kubectl lldap validate accounts --lldap-virtual-group-namespace people")
+        self.type("kubectl lldap validate accounts")
         self.type("kubectl lldap plan accounts")
 
     def refuse_a_list_that_was_cut_off(self):

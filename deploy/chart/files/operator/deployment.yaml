@@ -49,7 +49,7 @@ spec:
               app.kubernetes.io/name: lldap-operator
       containers:
         - name: operator
-          image: lldap-operator:0.16.0
+          image: lldap-operator:0.17.0
           imagePullPolicy: IfNotPresent
           args: [run]
           envFrom:
