@@ -16,5 +16,6 @@ sequences: $(STAMP) ## run each test of random operations with 1,000 sequences; 
 histories: $(STAMP) ## run COUNT= random histories of access changes, starting at SEED=, and list all that fail; SHRINK=1 minimises the failures
 	$(BIN)/python -m tests.fuzz.sequences.access --first $(or $(SEED),0) --count $(or $(COUNT),1000) $(if $(SHRINK),--shrink) --without $(WITHOUT)
 
-mutants: $(STAMP) ## put small bugs into the code to see whether the tests notice; PATHS=, MINUTES=, COUNT=, SEED= (takes an hour or more)
-	$(BIN)/python -m hack.mutants --count $(or $(COUNT),300) $(if $(SEED),--seed $(SEED)) $(if $(MINUTES),--minutes $(MINUTES)) $(PATHS)
+mutants: MIN_JOBS = 1
+mutants: $(STAMP) ## put small bugs into the code to see whether the tests notice; SINCE=COMMIT, PATHS=, COUNT=, SEED=, ONLY=, BUDGET=, MINUTES= (takes an hour or more)
+	PYTHONHASHSEED=0 $(BIN)/python -m hack.mutants $(PATHS) $(SINCE:%=--since %) $(COUNT:%=--count %) $(SEED:%=--seed %) $(BUDGET:%=--budget %) $(MINUTES:%=--minutes %) $(if $(ONLY),--only $(ONLY)) --jobs $(JOBS)

@@ -1,104 +1,96 @@
-"""Runs each test once, to record which statements it executes and how much CPU time it takes.
+"""Runs each test once, to record which probes it reaches and how much CPU time it takes."""
 
-Only the files to be mutated are instrumented, because a trace function would slow down all other
-code too.
-"""
-
-import ast
 import builtins
-import hashlib
-import json
 import time
-from collections import Counter
+from collections import defaultdict
+from dataclasses import dataclass
 
+import pytest
+
+from hack.mutants.records import digest
 from hack.mutants.running import in_fork, run_tests
 
 
+@dataclass(frozen=True, slots=True)
+class Measured:
+    """A test that passes on the original code.
+
+    `key` names the test, and changes whenever the test's file changes. `seconds` is its CPU time.
+    `longest` is that of the slowest test in its file, which includes the set-up of the fixtures
+    that the file's tests share.
+    """
+
+    item: pytest.Item
+    key: str
+    reached: int
+    seconds: float
+    longest: float
+
+
 class Covering:
-    """The coverage and CPU time of each test, cached in `folder` until one of `files` changes."""
+    """Measures tests, and keeps the results in `records` until a test's file changes."""
 
-    def __init__(self, root, files, folder):
+    def __init__(self, root, probes, functions, records):
         self._root = root
-        self._sources = {str(file.relative_to(root)): file.read_text() for file in files}
-        digest = hashlib.sha256(repr(self._sources).encode()).hexdigest()[:16]
-        self._kept = folder / f"{digest}.jsonl"
-        folder.mkdir(parents=True, exist_ok=True)
-        self._kept.touch()
-        self._passed = {}
+        self._probes = probes
+        self._functions = functions
+        self._records = records
+        self._reached = set()
+        self._by_fixture = {}
 
-    def learn(self, functions, items):
-        """Measure the tests that are not cached yet, and return the tests that did not pass.
+    def measure(self, items, workers):
+        """Return the tests that pass, after running those that have no record yet."""
+        files = defaultdict(list)
+        for item in items:
+            files[item.path].append(item)
+        tasks = [(digest(str(path), path.read_text()), each) for path, each in files.items()]
+        # Begin with the largest files, so that no process is left alone with one at the end.
+        tasks.sort(key=lambda task: -len(task[1]))
+        count = sum(workers.map(self._measure_file, tasks, prepare=self._insert_probes))
+        print(f"measured the coverage of {count} of {len(items)} tests", flush=True)
+        return [test for task in tasks for test in self._read(*task)]
 
-        A test that did not pass here is not run against mutants.
-        """
-        known = self._read()
-        new = [item for item in items if item.nodeid not in known]
-        if signal := in_fork(lambda: self._measure(functions, new))[1]:
-            raise RuntimeError(f"signal {signal} has ended the tests")
-        known = self._read()
-        self._passed = {item: known[item.nodeid] for item in items if known[item.nodeid]["passed"]}
-        return [item for item in items if item not in self._passed]
+    @pytest.hookimpl(wrapper=True)
+    def pytest_fixture_setup(self, fixturedef):
+        """Remember the probes of a shared fixture, which is set up only for its first test."""
+        value = yield
+        if fixturedef.scope != "function":
+            self._by_fixture.setdefault(fixturedef.argname, set()).update(self._reached)
+        return value
 
-    def tests(self, file, line, budget):
-        """Return tests that execute the line, up to a total of `budget` CPU seconds.
+    def _read(self, version, items):
+        known = self._records.read(version, {})
+        longest = max((seconds for _, seconds in known.values()), default=0)
+        for item in items:
+            if item.nodeid in known:
+                reached, seconds = known[item.nodeid]
+                yield Measured(
+                    item, digest(version, item.nodeid), int(reached, 16), seconds, longest
+                )
 
-        Fast tests come first. Tests that execute the same statements of the file are ranked by
-        their cumulative time, so that many similar tests do not use up the budget. The first test
-        is returned even if it exceeds the budget.
-        """
-        statement = max(
-            node.lineno
-            for node in ast.walk(ast.parse(self._sources[file]))
-            if isinstance(node, ast.stmt) and node.lineno <= line <= node.end_lineno
-        )
-        spent = Counter()
-        turns = {}
-        for item, run in sorted(self._passed.items(), key=lambda each: each[1]["seconds"]):
-            if statement in (way := tuple(run["lines"].get(file, ()))):
-                spent[way] += run["seconds"]
-                turns[item] = spent[way]
-        chosen = []
-        for item in sorted(turns, key=turns.get):
-            budget -= self.seconds(item)
-            if budget < 0 and chosen:
-                break
-            chosen.append(item)
-        return chosen
+    def _insert_probes(self):
+        builtins.probe_reached = self._reached.add
+        for file, tree in self._probes.trees.items():
+            self._functions.replace(self._root / file, tree)
 
-    def seconds(self, item):
-        """Return the CPU time of a test."""
-        return self._passed[item]["seconds"]
+    def _measure_file(self, task):
+        """Run the file's tests that have not passed before, and return their number."""
+        version, items = task
+        known = self._records.read(version, {})
+        if new := [item for item in items if item.nodeid not in known]:
+            self._records.write(version, known | dict(in_fork(lambda: self._run(new))[0]))
+        return len(new)
 
-    def _read(self):
-        return dict(map(json.loads, self._kept.read_text().splitlines()))
-
-    def _measure(self, functions, items):
-        reached = set()
-        builtins.statement_reached = reached.add
-        for file, source in self._sources.items():
-            functions.replace(self._root / file, _Reporting(file).visit(ast.parse(source)))
+    def _run(self, items):
+        items[0].config.pluginmanager.register(self)
+        files = [self._root / file for file in self._probes.trees]
         begun = time.process_time()
         for item, passed in run_tests(items):
-            run = {"passed": passed, "seconds": time.process_time() - begun, "lines": {}}
-            for file, line in sorted(reached):
-                run["lines"].setdefault(file, []).append(line)
-            with self._kept.open("a") as kept:
-                print(json.dumps([item.nodeid, run]), file=kept)
-            reached.clear()
-            for file in run["lines"]:
-                functions.clear_caches(self._root / file)
+            seconds = time.process_time() - begun
+            self._reached.update(*(self._by_fixture.get(name, ()) for name in item.fixturenames))
+            if passed:
+                yield item.nodeid, (hex(sum(1 << probe for probe in self._reached)), seconds)
+            self._reached.clear()
+            for file in files:
+                self._functions.clear_caches(file)
             begun = time.process_time()
-        return ()
-
-
-class _Reporting(ast.NodeTransformer):
-    """Inserts a call to `statement_reached` before each statement that is not at module level."""
-
-    def __init__(self, file):
-        self._file = file
-
-    def visit(self, node):
-        self.generic_visit(node)
-        if not isinstance(node, ast.stmt) or node.col_offset == 0:
-            return node
-        return [*ast.parse(f"statement_reached({(self._file, node.lineno)})").body, node]

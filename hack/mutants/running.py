@@ -7,10 +7,12 @@ does not affect values that were computed at import time, or subprocesses that a
 import contextlib
 import functools
 import gc
+import multiprocessing
 import os
 import pickle
 import traceback
 from collections import defaultdict
+from concurrent.futures import ProcessPoolExecutor, as_completed
 from types import CodeType, FunctionType
 
 from _pytest.runner import runtestprotocol
@@ -72,7 +74,7 @@ def run_tests(items):
 def in_fork(generate):
     """Run the generator function `generate` in a forked process.
 
-    Return the values that it yielded, and the signal that killed the process (0 for a normal exit).
+    Return the values that it yielded, and the exit code, which is negative for a signal.
     """
     reading, writing = os.pipe()
     if not (child := os.fork()):
@@ -89,7 +91,38 @@ def in_fork(generate):
     with os.fdopen(reading, "rb") as pipe, contextlib.suppress(EOFError):
         while True:
             values.append(pickle.load(pipe))
-    code = os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])
-    if code > 0:
-        raise RuntimeError("the fork could not run its tests")
-    return values, -code
+    return values, os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])
+
+
+class Workers:
+    """Spreads work over `count` forked processes, which inherit the collected tests."""
+
+    _work = None
+
+    def __init__(self, count, config):
+        self._count = count
+        self._config = config
+
+    def map(self, function, tasks, prepare=lambda: None):
+        """Yield `function(task)` for each task, in the order in which the tasks finish.
+
+        Each process calls `prepare` first. Only the results have to be picklable.
+        """
+
+        def start():
+            # pytest empties its temporary folder at the first use in each fork, so processes that
+            # run at the same time cannot share that folder.
+            self._config._tmp_path_factory._given_basetemp /= str(os.getpid())
+            Workers._work = lambda index: function(tasks[index])
+            prepare()
+
+        pool = ProcessPoolExecutor(self._count, multiprocessing.get_context("fork"), start)
+        try:
+            for each in as_completed([pool.submit(_work, index) for index in range(len(tasks))]):
+                yield each.result()
+        finally:
+            pool.shutdown(cancel_futures=True)
+
+
+def _work(index):
+    return Workers._work(index)

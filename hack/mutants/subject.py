@@ -2,7 +2,7 @@
 
 import pkgutil
 
-_PRODUCT = ("controller", "informers", "lldap", "workqueue")
+PRODUCT = ("controller", "informers", "lldap", "workqueue")
 _PATTERNS = (
     "controller/harness/lifecycle.py",
     "controller/harness/reporter.py",
@@ -106,11 +106,16 @@ def files(root, paths=()):
     """
     if not paths:
         return sorted({file for pattern in _PATTERNS for file in root.glob(pattern)})
-    product = [file for folder in _PRODUCT for file in (root / folder).rglob("*.py")]
+    product = [file for folder in PRODUCT for file in (root / folder).rglob("*.py")]
     found = {path: [f for f in product if str(f).startswith(str(root / path))] for path in paths}
     if unknown := [path for path in paths if not found[path]]:
         raise SystemExit(f"the product has no file at {', '.join(unknown)}")
     return sorted({file for each in found.values() for file in each})
+
+
+def is_equivalent(mutant):
+    """Return whether `EQUIVALENT` lists the mutant."""
+    return (mutant.file, mutant.code, mutant.edit.old, mutant.edit.new) in EQUIVALENT
 
 
 def warm_up():

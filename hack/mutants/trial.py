@@ -3,13 +3,15 @@
 import contextlib
 import resource
 import signal
+import time
 from dataclasses import dataclass
+from itertools import accumulate
 
 from hack.mutants.candidates import Mutant
 from hack.mutants.running import in_fork, run_tests
 
-# A test counts as hanging after SLOWER times its usual CPU time, plus SPARE_SECONDS. A limit on
-# wall time would depend on the machine's load.
+# A test counts as hanging after SLOWER times the CPU time of the slowest test in its file, plus
+# SPARE_SECONDS. A limit on wall time would depend on the machine's load.
 SLOWER = 4.0
 SPARE_SECONDS = 3.0
 # Limit the memory, so that a mutant with an endless loop cannot exhaust the machine.
@@ -20,13 +22,24 @@ MOST_BYTES = 4 * 2**30
 class Verdict:
     """The result of testing one mutant.
 
-    `word` is "killed", "hanging" (which counts as killed), "survived" or "not covered".
+    `word` is one of these:
+
+    - "killed" or "hanging": the test `noticed_by` fails or hangs because of the mutant.
+    - "survived": all tests that execute the mutant's statement pass.
+    - "not covered": no test executes that statement.
+    - "cut short": the budget ended before all of these tests had run.
+    - "undecided": some of these tests fail without the mutant too, and all others pass.
+
+    `passed` includes the tests of earlier runs, and `ran` does not.
     """
 
     mutant: Mutant
     word: str
-    tests: int
-    noticed_by: str = ""
+    covering: int
+    passed: int
+    ran: int
+    seconds: float
+    noticed_by: str
 
     @property
     def killed(self):
@@ -34,49 +47,79 @@ class Verdict:
 
 
 class Trial:
-    """Runs tests against one mutant at a time, in forked processes."""
+    """Runs tests against one mutant at a time, in forked processes.
 
-    def __init__(self, root, functions, seconds_of):
+    `records` keeps the tests that each mutant has passed, and these tests do not run again. A kill
+    is never taken from a record, so an outdated record cannot raise the share of killed mutants.
+    """
+
+    def __init__(self, root, sources, functions, records):
         self._root = root
+        self._sources = sources
         self._functions = functions
-        self._seconds_of = seconds_of
+        self._records = records
 
-    def try_out(self, mutant, items):
-        """Run the tests `items` against the mutant, and return the verdict.
+    def try_out(self, mutant, tests, budget):
+        """Run `tests` against the mutant until one kills it, and return the verdict.
 
-        To rule out flaky tests, a failing test kills the mutant only if it fails again when run
-        alone and passes on the original code.
+        The tests may take about `budget` CPU seconds. The first test runs even if it takes longer.
+        """
+        begun = time.monotonic()
+        passed = set(self._records.read(mutant.id, []))
+        waiting = [test for test in tests if test.key not in passed]
+        affordable = sum(total <= budget for total in accumulate(test.seconds for test in waiting))
+        chosen = waiting[: max(1, affordable)]
+        word, noticed_by, ran = self._find_killer(mutant, chosen, passed)
+        self._records.write(mutant.id, sorted(passed))
+        count = sum(test.key in passed for test in tests)
+        if not word and count < len(tests):
+            word = "cut short" if len(chosen) < len(waiting) else "undecided"
+        word = word or ("survived" if tests else "not covered")
+        return Verdict(mutant, word, len(tests), count, ran, time.monotonic() - begun, noticed_by)
+
+    def _find_killer(self, mutant, tests, passed):
+        """Return "killed", "hanging" or "", the killer's node id, and the number of tests that ran.
+
+        The keys of the tests that pass are added to `passed`. To rule out flaky tests, a failing
+        test kills the mutant only if it fails again when run alone and passes on the original code.
         """
         file = self._root / mutant.file
-        source = file.read_text()
-        mutated = mutant.applied(source)
+        source = self._sources[mutant.file]
+        mutated = mutant.edit.applied(source)
         done = 0
-        while (done := done + self._count_passing(file, mutated, items[done:])[0]) < len(items):
-            suspect = items[done]
-            done += 1
-            passes, ended_by = self._count_passing(file, mutated, [suspect])
-            if not passes and self._count_passing(file, source, [suspect])[0]:
-                word = "hanging" if ended_by == signal.SIGPROF else "killed"
-                return Verdict(mutant, word, done, suspect.nodeid)
-        return Verdict(mutant, "survived" if items else "not covered", done)
+        while done < len(tests):
+            keys, _ = self._run(file, mutated, tests[done:])
+            passed.update(keys)
+            done += len(keys)
+            if done < len(tests):
+                suspect = tests[done]
+                done += 1
+                keys, code = self._run(file, mutated, [suspect])
+                passed.update(keys)
+                if not keys and self._run(file, source, [suspect])[0]:
+                    word = "hanging" if code == -signal.SIGPROF else "killed"
+                    return word, suspect.item.nodeid, done
+        return "", "", done
 
-    def _count_passing(self, file, source, items):
+    def _run(self, file, source, tests):
         """Run the tests in a fork, with `source` as the file's code, until a test fails.
 
-        Return the number of tests that passed, and the signal that killed the fork, or 0.
+        Return the keys of the tests that passed, and the fork's exit code.
         """
 
         def run():
             with contextlib.suppress(ValueError):  # macOS refuses this limit.
                 resource.setrlimit(resource.RLIMIT_AS, (MOST_BYTES, MOST_BYTES))
             self._functions.replace(file, source)
-            results = run_tests(items)
-            for item in items:
-                limit = SPARE_SECONDS + SLOWER * self._seconds_of(item)
-                signal.setitimer(signal.ITIMER_PROF, limit)
+            yield "replaced"
+            results = run_tests([test.item for test in tests])
+            for test in tests:
+                signal.setitimer(signal.ITIMER_PROF, SPARE_SECONDS + SLOWER * test.longest)
                 if not next(results)[1]:
                     return
-                yield item.nodeid
+                yield test.key
 
-        passed, ended_by = in_fork(run)
-        return len(passed), ended_by
+        values, code = in_fork(run)
+        if not values:
+            raise RuntimeError(f"cannot replace the code of {file}")
+        return values[1:], code
