@@ -93,10 +93,6 @@ class _Sample:
         folder = BUILD / self._probes.version
         covering = Covering(ROOT, self._probes, functions, Records(folder / "coverage"))
         tests = covering.measure(session.items, workers)
-        usable = {test.item for test in tests}
-        for item in session.items:
-            if item not in usable:
-                print(f"left out, because it fails or is skipped without a mutant: {item.nodeid}")
         trial = Trial(ROOT, self._probes.sources, functions, Records(folder / "passed"))
         verdicts = list(self._try_all(trial, tests, workers))
         self.code = summarise(verdicts, len(self._chosen), _command(self._given))

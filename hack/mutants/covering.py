@@ -46,8 +46,14 @@ class Covering:
         tasks = [(digest(str(path), path.read_text()), each) for path, each in files.items()]
         # Begin with the largest files, so that no process is left alone with one at the end.
         tasks.sort(key=lambda task: -len(task[1]))
-        count = sum(workers.map(self._measure_file, tasks, prepare=self._insert_probes))
-        print(f"measured the coverage of {count} of {len(items)} tests", flush=True)
+        outcomes = {}
+        for each in workers.map(self._measure_file, tasks, prepare=self._insert_probes):
+            outcomes |= each
+        skipped = list(outcomes.values()).count("skipped")
+        print(f"measured {len(outcomes)} of {len(items)} tests, of which {skipped} are skipped")
+        for nodeid, outcome in outcomes.items():
+            if outcome == "failed":
+                print(f"left out, because it fails without a mutant: {nodeid}")
         return [test for task in tasks for test in self._read(*task)]
 
     @pytest.hookimpl(wrapper=True)
@@ -74,22 +80,28 @@ class Covering:
             self._functions.replace(self._root / file, tree)
 
     def _measure_file(self, task):
-        """Run the file's tests that have not passed before, and return their number."""
+        """Run the file's tests that have not passed before, and return the outcome of each."""
         version, items = task
         known = self._records.read(version, {})
-        if new := [item for item in items if item.nodeid not in known]:
-            self._records.write(version, known | dict(in_fork(lambda: self._run(new))[0]))
-        return len(new)
+        new = [item for item in items if item.nodeid not in known]
+        # A test counts as failed if the fork dies before it reports the test.
+        outcomes = {item.nodeid: "failed" for item in new}
+        if new:
+            for nodeid, outcome, measurement in in_fork(lambda: self._run(new))[0]:
+                outcomes[nodeid] = outcome
+                if outcome == "passed":
+                    known[nodeid] = measurement
+            self._records.write(version, known)
+        return outcomes
 
     def _run(self, items):
         items[0].config.pluginmanager.register(self)
         files = [self._root / file for file in self._probes.trees]
         begun = time.process_time()
-        for item, passed in run_tests(items):
+        for item, outcome in run_tests(items):
             seconds = time.process_time() - begun
             self._reached.update(*(self._by_fixture.get(name, ()) for name in item.fixturenames))
-            if passed:
-                yield item.nodeid, (hex(sum(1 << probe for probe in self._reached)), seconds)
+            yield item.nodeid, outcome, (hex(sum(1 << probe for probe in self._reached)), seconds)
             self._reached.clear()
             for file in files:
                 self._functions.clear_caches(file)

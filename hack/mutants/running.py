@@ -65,10 +65,10 @@ def _outer_functions(code):
 
 
 def run_tests(items):
-    """Run the tests in order, and yield a pair (test, passed) for each test."""
+    """Run the tests in order, and yield each test with "passed", "failed" or "skipped"."""
     for item, following in zip(items, [*items[1:], None], strict=False):
         reports = runtestprotocol(item, log=False, nextitem=following)
-        yield item, all(report.passed for report in reports)
+        yield item, next((each.outcome for each in reports if not each.passed), "passed")
 
 
 def in_fork(generate):

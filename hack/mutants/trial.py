@@ -115,7 +115,7 @@ class Trial:
             results = run_tests([test.item for test in tests])
             for test in tests:
                 signal.setitimer(signal.ITIMER_PROF, SPARE_SECONDS + SLOWER * test.longest)
-                if not next(results)[1]:
+                if next(results)[1] != "passed":
                     return
                 yield test.key
 

@@ -74,6 +74,9 @@ def test_passes_only_once():
 def test_always_fails():
     assert not unused()
 
+def test_is_skipped():
+    pytest.skip(unused())
+
 @pytest.mark.slow
 def test_is_slow():
     assert not may_delete(True, False)
@@ -141,7 +144,7 @@ def test_run_gives_each_mutant_of_the_changed_lines_its_verdict(project):
     }
     assert {edit: words.get(edit) for edit in expected} == expected, said
     assert " old: " not in said
-    assert "without a mutant: tests/test_module.py::test_always_fails" in said
+    assert re.findall("left out.*::(.*)", said) == ["test_always_fails"]
     assert (code, said.count(" --only ")) == (1, 4)
     assert "caught 8 of 12 (66.7%)" in said
     assert (project.folder / "lldap/module.py").read_text() == OLD + NEW
@@ -155,8 +158,8 @@ def test_printed_command_tries_a_survivor_again_with_only_the_new_test(project):
     project.write({"tests/test_later.py": LATER_TEST})
     code, said = run(project, *again)
     assert verdicts(said) == {OWNER: ("killed", "by tests/test_later.py::test_owner; ran 1")}
-    # The other test is the one that always fails.
-    assert (code, "measured the coverage of 2 of" in said) == (0, True)
+    # The two other tests are the one that always fails and the one that is skipped.
+    assert (code, "measured 3 of 11 tests, of which 1 are skipped" in said) == (0, True)
 
 
 def test_killed_mutant_survives_after_its_test_has_lost_the_assertion(project):
