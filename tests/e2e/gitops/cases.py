@@ -15,16 +15,23 @@ from tests.e2e.gitops.repository import wait
 
 DELAY_SECONDS = 60
 AFTER_THE_DELAY = DELAY_SECONDS + 15
+RECOMMENDED_LABEL = {"app.kubernetes.io/instance": "accounts"}
 
 
 def annotated(name, value="true"):
     return {"annotations": {f"{GROUP}/{name}": value}}
 
 
-def first_sync(team):
+def _write_kustomization(team, **fields):
+    """Write a kustomization that lists the files which the folder has now."""
+    (team.folder / "kustomization.yaml").unlink(missing_ok=True)
     files = [str(each.relative_to(team.folder)) for each in team.folder.rglob("*.yaml")]
-    team.write("kustomization", {"resources": files})
-    del team.app.manifest["spec"]["source"]["directory"]
+    team.write("kustomization", {"resources": files} | fields)
+    team.app.manifest["spec"]["source"].pop("directory", None)
+
+
+def first_sync(team):
+    _write_kustomization(team)
     uuids = team.start()
     team.assert_nothing_lost(uuids)
     assert set(team.app.verdicts()) == {"alice", "bob", "developers"}
@@ -32,6 +39,44 @@ def first_sync(team):
     team.sync()
     assert team.app.status()["history"] == history
     return "Healthy, with a kustomization; a second commit without changes needs no sync"
+
+
+def leavers_with_the_instance_label(team):
+    """kubectl has applied bob's file before the first sync, and Argo CD creates alice's object."""
+    for file in ("users/alice", "users/bob", "groups/developers"):
+        team.edit(file, {"labels": RECOMMENDED_LABEL})
+    for file in ("namespace", "users/bob"):
+        team.kubectl("apply", "--server-side", "-f", team.folder / f"{file}.yaml")
+    team.start()
+    run_block(team.kubeconfig, "argocd-controller", folder=team.app.folder)
+    team.remove("users/alice", "users/bob")
+    return _assert_that_the_next_sync_ends_all_access(team)
+
+
+def leavers_with_the_label_of_a_kustomization(team):
+    labels = [{"pairs": RECOMMENDED_LABEL}]
+    _write_kustomization(team, labels=labels)
+    team.kubectl("apply", "--server-side", "-k", team.folder)
+    # `start` waits for a sync, but Argo CD begins none if every object has the label already.
+    team.add_group("testers")
+    _write_kustomization(team, labels=labels)
+    team.start()
+    flags = {"-R -f accounts": "-k accounts"}
+    run_block(team.kubeconfig, "argocd-controller", folder=team.app.folder, **flags)
+    team.remove("users/alice", "users/bob")
+    _write_kustomization(team, labels=labels)
+    return _assert_that_the_next_sync_ends_all_access(team)
+
+
+def _assert_that_the_next_sync_ends_all_access(team):
+    assert (team.groups("alice"), team.groups("bob")) == ({"developers"}, {"developers"})
+    assert team.bob_logs_in()
+    team.sync()
+    team.wait_until_bob_is_locked_out()
+    wait(lambda: team.groups("alice"), set())
+    labels = team.objects.get("LldapGroup", "developers")["metadata"]["labels"]
+    assert labels.items() >= RECOMMENDED_LABEL.items()
+    return "after the guide's hand-over, a removed file ends the password and the groups"
 
 
 def rename(team):
@@ -177,6 +222,7 @@ def lock_out_behind_a_mistyped_group(team):
 
 
 def lock_out_behind_a_wrong_date(team):
+    """This holds only without the server-side diff, which Argo CD 3.6 uses for the sample."""
     uuids = team.start()
     team.edit("users/alice", expiresAt="31.12.2040")
     team.app.commit()
@@ -295,6 +341,8 @@ CASES = (
     revert_after_the_delay,
     stop_the_operator,
     first_sync,
+    leavers_with_the_instance_label,
+    leavers_with_the_label_of_a_kustomization,
     lock_out_behind_a_mistyped_group,
     lock_out_behind_a_wrong_date,
     lock_out_with_kubectl,
