@@ -1,6 +1,7 @@
 """Has values of a password Secret that a tool should have replaced, and values that look so."""
 
 UNFILLED = [
+    '"${DANA_PASSWORD}"', "'$DANA_PASSWORD'", "${{ secrets.DANA }}",
     "${DANA_PASSWORD}", "${MY_DOG}", "${pw:-fallback}", "${P}", "$DANA_PASSWORD", "$PASSWORD\n",
     "$LLDAP_PASSWORD_DANA", "$dana_password", "$DBPASS", "$(DANA)", "$(cat /run/pw)", "$env:Dana",
     "%DANA_PW%", "__DANA_PW__", "@DANA_PW@", "#{Dana}#", "((dana))", "<your-password>",

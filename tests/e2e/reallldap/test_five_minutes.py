@@ -49,14 +49,23 @@ def test_object_that_comes_back_keeps_its_password(bed):
     assert {name: bed.login(name, OWN) for name in MARKS} == dict.fromkeys(MARKS, 200)
 
 
-def test_leaver_is_deleted_with_one_write_although_lldap_refuses_a_new_password(bed):
+def test_leaver_is_deleted_although_lldap_refuses_a_new_password(bed):
     browser = remove(bed, "bob")
     bed.lldap.hooks.append(refused(NEW_PASSWORD, "not now"))
     bed.run(290, step=10)
     assert bed.login("bob", OWN) == 200
     bed.run(20, step=5)
-    assert (exists(bed, "bob"), bed.mutations()) == (False, ["deleteUser"])
-    assert (bed.login("bob", OWN), browser.can_refresh()) == (401, False)
+    assert (exists(bed, "bob"), bed.login("bob", OWN), browser.can_refresh()) == (False, 401, False)
+    assert is_before_0_6_4(bed.server.version) or bed.mutations() == ["deleteUser"]
+
+
+def test_session_of_a_leaver_who_was_an_admin_ends_with_the_account(bed):
+    remove(bed, "bob")
+    LldapAdmin(bed).add("bob", 1)
+    browser = Browser(bed.outside, "bob", OWN)
+    LldapAdmin(bed).ask('mutation {removeUserFromGroup(userId: "bob", groupId: 1) {ok}}')
+    bed.run(320, step=10)
+    assert (exists(bed, "bob"), browser.rights()) == (False, "none")
 
 
 def test_admin_is_never_deleted_while_a_session_has_its_privileges(bed):

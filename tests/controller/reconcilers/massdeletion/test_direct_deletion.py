@@ -28,9 +28,8 @@ def confirm(bed):
     assert run_on(bed, "deletions", "--confirm", "ann").code == 0
 
 
-@both_releases
-def test_due_account_is_deleted_with_one_write(is_older):
-    bed = leaver(is_before_0_6_4=is_older)
+def test_due_account_is_deleted_with_one_write():
+    bed = leaver()
     bed.run(305, step=5)
     assert (fates(bed, ["ann"]), bed.mutations()) == ("g", ["deleteUser"])
 
@@ -189,6 +188,20 @@ def test_entry_of_a_mass_deletion_is_not_deleted_directly_after_an_outage():
 
 
 # --- an older lldap ----------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize("was_admin", [False, True])
+def test_account_without_a_built_in_group_is_logged_out_of_an_older_lldap_too(was_admin):
+    bed = leaver(is_before_0_6_4=True)
+    if was_admin:
+        Directory(bed).add("ann", "lldap_admin")
+    (session,) = logged_in(bed, ["ann"])
+    if was_admin:
+        Directory(bed).remove("ann", "lldap_admin")
+    bed.run(305, step=5)
+    assert fates(bed, ["ann"]) == "g"
+    Directory(bed).make_user("ann")
+    assert session.rights() == "none"
 
 
 def test_admin_is_logged_out_of_an_older_lldap_before_the_deletion():
