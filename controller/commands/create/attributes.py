@@ -10,6 +10,7 @@ from controller.commands.checks.unixids import FIRST_UID, UID, describe_uids, nu
 from controller.commands.create.changes import PersonChange, attribute_values
 from controller.commands.create.target import Target
 from controller.commands.reading.attributecolumns import may_be_filled, values_of
+from controller.commands.reading.peoplelist import PeopleList
 from controller.commands.refusals import RefusedError
 from controller.commands.terminal.text import join_names, quoted
 from controller.configuration.config import mistaken
@@ -55,14 +56,20 @@ class AttributeFlags:
             raise mistaken(_FLAG, f"cannot set {name}, which is reserved or secret. Leave it out")
         return schema
 
-    def add_to(self, new: Sequence[Spec], changes: Iterable[PersonChange] = ()) -> list[str]:
+    def add_to(
+        self, new: Sequence[Spec], changes: Iterable[PersonChange], listed: PeopleList | None
+    ) -> list[str]:
         """Give the new specs the attributes that they lack, and return notes that name each number.
 
-        `changes` may give existing people numbers too. Raises ConfigError and RefusedError.
+        `changes` and the list's later rows have numbers too. Raises ConfigError and RefusedError.
         """
         notes = []
-        unwritten = [*new, *(each.fields for each in changes)]
+        unwritten = [attribute_values(e) for e in (*new, *(each.fields for each in changes))]
+        unwritten += (each.attributes for each in (listed.later if listed else ()))
         for schema, value in self._values.items():
+            # In the column of a list attribute, an empty cell means none, also for the next update.
+            if listed and schema.is_list and schema.name in listed.attributes:
+                continue
             lacking = [each for each in new if schema.name not in attribute_values(each)]
             texts = [value.replace(_USERNAME, _name_of(each)) for each in lacking]
             if lacking and value == _NEXT:
@@ -78,7 +85,7 @@ class AttributeFlags:
                 raise mistaken(_FLAG, f"makes the manifest of {_name_of(spec)} invalid: {error}")
         return notes
 
-    def _highest(self, name: str, unwritten: list[Spec]) -> int:
+    def _highest(self, name: str, unwritten: list[dict[str, list[str]]]) -> int:
         """Return the highest number of any user or group, because both have a gidnumber."""
         target = self._target
         live = target.live
@@ -90,8 +97,8 @@ class AttributeFlags:
                 "not be read. Repeat the command when it can, or give a number in place of next"
             )
         files = target.existing.objects(LLDAP_USER.kind, LLDAP_GROUP.kind)
-        specs = (*unwritten, *(e.body["spec"] for e in files), *(e.spec for e in live.objects))
-        sources = (*map(attribute_values, specs), *(each.attributes for each in live.entries))
+        specs = (*(e.body["spec"] for e in files), *(e.spec for e in live.objects))
+        sources = (*unwritten, *map(attribute_values, specs), *(e.attributes for e in live.entries))
         highest = max(numbers_in([e for each in sources for e in each.get(name, ())]), default=0)
         if highest < FIRST_UID:
             raise mistaken(

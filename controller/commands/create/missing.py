@@ -1,14 +1,12 @@
 """Finds the people who have a file but no row in the list, and implements `--disable-missing`."""
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from typing import Final
 
 from controller.commands.create.changes import PersonChange
 from controller.commands.create.declared import DeclaredUser
 from controller.commands.create.target import Target
-from controller.commands.reading.peoplelist import PeopleList
 from controller.commands.terminal.text import join_names
-from lldap.names import user_key
 
 # A list that was cut off or filtered looks the same as one from which many people have left.
 # `--disable-missing` refuses a list that lacks this many people, and also more than this share.
@@ -22,22 +20,22 @@ class MissingPeople:
     A list of staff rarely has the admins, so members of built-in groups are only named.
     """
 
-    def __init__(self, listed: PeopleList, target: Target, *, disables: bool) -> None:
-        """`disables` is true for `--disable-missing`."""
+    def __init__(self, rows: Collection[str], target: Target, *, disables: bool) -> None:
+        """`rows` has the usernames that have a row. `disables` is true for `--disable-missing`."""
         self._target = target
         self._disables = disables
         people = [each for each in target.users.values() if self._is_expected(each)]
-        rows = {user_key(each.username) for each in listed.rows}
         missing = [each for each in people if each.username not in rows]
         self.count = len(missing)
         self._privileged = [e.username for e in missing if target.built_in_groups_of(e.username)]
         self._ordinary = sorted({each.username for each in missing}.difference(self._privileged))
+        # `adopt` leaves admins out, and one who leaves the list must still be noticed.
+        self._privileged += sorted(target.undeclared_admins().difference(rows))
         self.changes: list[PersonChange] = []
         """The lock-outs that `--disable-missing` adds to the update."""
         self.refusal = ""
         """Why `--disable-missing` refuses the list, or empty."""
-        # The person of an invalid row only seems to be missing, and the list is refused anyway.
-        if not disables or listed.mistakes:
+        if not disables:
             return
         leavers = self._ordinary
         if len(leavers) >= _MANY and len(leavers) * _ONE_IN > len(people):
@@ -75,6 +73,6 @@ class MissingPeople:
         if self._privileged:
             yield (
                 "these members of built-in groups are not in the list, and stay unchanged: "
-                f"{join_names(self._privileged)}. If one of them has left, set disabled: true in "
-                "that person's file"
+                f"{join_names(self._privileged)}. If one of them has left, run "
+                + self._target.editing_command("disable", "NAME")
             )

@@ -160,6 +160,10 @@ _UNCLEAR: Final = Access(
     mistake="it is not clear whether the person is active. Add --cell 'TEXT=Active' or --cell "
     "'TEXT=Inactive', with the cell's text as TEXT"
 )
+_NEITHER_YES_NOR_NO: Final = Access(
+    mistake="it is not clear whether the person is active. Add --cell 'TEXT=no' or --cell "
+    "'TEXT=yes', with the cell's text as TEXT"
+)
 _BY_FLAG: Final = "add --cell 'TEXT=YYYY-MM-DD', with the cell's text as TEXT"
 _NOT_A_DATE: Final = Access(
     mistake="the cell is not a date. If it means that access has no end, add --cell 'TEXT=Never'. "
@@ -206,9 +210,9 @@ class AccessColumn:
             return _EMPTY if self._marks_active else Access()
         if (is_active := self._read_state(_reduced(cell))) is not None:
             return Access(is_active)
-        if self.topic is Topic.DISABLED and not (access := _read_end(cell)).mistake:
-            return access
-        return _UNCLEAR
+        if self.topic is not Topic.DISABLED:
+            return _UNCLEAR
+        return _NEITHER_YES_NOR_NO if (access := _read_end(cell)).mistake else access
 
     def _read_state(self, word: str) -> bool | None:
         if self.topic is Topic.CONTROL and re.fullmatch("[0-9]{1,10}", word):
@@ -218,6 +222,19 @@ class AccessColumn:
         if _INACTIVE.fullmatch(word):
             return False
         return True if _ACTIVE.fullmatch(word) else None
+
+
+def reworded(topic: Topic | None, cell: str, other: str) -> str:
+    """Return `other`, which `--cell` gives for the cell, unless that could reverse a yes or a no.
+
+    The flag applies to all columns, but the same text can mean opposite things in two of them.
+    `--cell 1=Active` for a column `Status` must not enable the people with a 1 under `Locked`.
+    """
+    if other == cell or topic not in {Topic.ENABLED, Topic.DISABLED}:
+        return other
+    is_yes_or_no = _reduced(cell) in _YES | _NO
+    clears_mark = topic is Topic.DISABLED and _ACTIVE.fullmatch(_reduced(other))
+    return cell if is_yes_or_no or clears_mark else other
 
 
 def topic_of(title: str) -> Topic | None:

@@ -27,12 +27,40 @@ def extended_expiry(expiry: str | None, later_rows: Iterable[Person]) -> str | N
 def is_replaced(ended: Person, current: Person) -> bool:
     """Return whether the row of a current contract takes the place of a row that has ended.
 
-    A mark as not active may concern the whole person, so such a row is never replaced.
+    A mark as not active may concern the whole person, so such a row is never replaced. The date of
+    a suspension gives way only to a contract that began after that date.
     """
     if ended.is_marked_inactive or not (current.start and is_same_person(ended, current)):
         return False
     ended_on = ended.fields["expiresAt"][: len(current.start)]
-    return current.start >= ended_on or "" < ended.start < current.start
+    return current.start >= ended_on or (
+        "" < ended.start < current.start and not ended.is_suspended
+    )
+
+
+def merged(one: Person, other: Person) -> Person | None:
+    """Return one row for two current contracts of a person, or None if the rows are no such pair.
+
+    The person has the groups of both until the later end. The newer row decides the other values.
+    """
+    older, newer = sorted((one, other), key=lambda each: each.start)
+    is_pair = "" < older.start < newer.start and is_same_person(older, newer)
+    if not is_pair or older.is_suspended or newer.is_suspended:
+        return None
+    fields = older.fields | newer.fields
+    fields.pop("expiresAt", None)
+    if expiry := last_end((older, newer)):
+        fields["expiresAt"] = expiry
+    groups = [*older.groups, *newer.groups]
+    return newer._replace(
+        fields=fields, groups=groups, attributes=older.attributes | newer.attributes
+    )
+
+
+def last_end(rows: Iterable[Person]) -> str | None:
+    """Return the latest expiry of the rows, or None if one of them has no end."""
+    ends = {parse_expiry(each.fields.get("expiresAt")): each for each in rows}
+    return None if None in ends else ends[max(filter(None, ends))].fields["expiresAt"]
 
 
 def is_same_person(one: Person, other: Person) -> bool:

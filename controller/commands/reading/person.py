@@ -23,6 +23,8 @@ class Person(NamedTuple):
     """Whether a cell says that the person is not active, other than by a date."""
     start: str = ""
     """The day on which the row starts, as YYYY-MM-DD, or empty if the row names none."""
+    is_suspended: bool = False
+    """Whether a column such as `Suspended` has a date, which no other contract can move."""
 
     @property
     def username(self) -> str:

@@ -43,7 +43,9 @@ def test_newcomers_get_what_their_rows_lack_and_nobody_else_does(posix):
     assert "0 new, 0 changed" in posix.must(line)
 
 
-@pytest.mark.parametrize("place", ["file", "cluster", "lldap", "row of an existing person"])
+@pytest.mark.parametrize(
+    "place", ["file", "cluster", "lldap", "row of an existing person", "later row"]
+)
 def test_next_follows_the_highest_number_wherever_it_is(posix, place):
     number = [{"name": "uidnumber", "value": ["7000"]}]
     if place == "file":
@@ -53,10 +55,20 @@ def test_next_follows_the_highest_number_wherever_it_is(posix, place):
         posix.bed.user("zoe", "team-a", attributes=number)
     elif place == "lldap":
         posix.web_ui.set_attribute("bob", "uidnumber", "7000")
-    erin = "erin,e@b.example,7000" if place.startswith("row") else ""
-    save("user,mail,uidNumber", "finn,f@b.example,", erin)
+    rows = {"row of an existing person": "erin,e@b.example,7000", "later row": ",,7000,2040-01-01"}
+    save("user,mail,uidNumber,Start date", "finn,f@b.example,", rows.get(place, ""))
     posix.must(f"{UPDATE} {NEXT} --yes")
     assert values(posix, "finn") == {"uidnumber": ["7001"]}
+
+
+@pytest.mark.parametrize(
+    ("column", "keys"), [("", {"sshpublickey": ["a"]}), (",SSH public key", {})]
+)
+def test_list_attribute_is_given_only_if_no_column_decides_it(posix, column, keys):
+    save(f"user,mail{column}", "finn,f@b.example")
+    for changes in ("1 new, 0 changed", "0 new, 0 changed"):
+        assert changes in posix.must(f"{UPDATE} --attribute sshpublickey=a")
+    assert values(posix, "finn") == keys
 
 
 def test_group_gets_a_number_above_those_of_users_and_groups(posix):

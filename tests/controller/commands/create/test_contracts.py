@@ -26,11 +26,10 @@ NOW = row("2020-01-01", "2040-06-29")
         ([row("2040-06-01", "2041-06-30", mail="", first="")], "2041-07-01"),
         ([row("2040-06-30", "")], None),
         ([row("2040-07-01", "2041-06-30")], UNCHANGED),
-        ([row("2035-01-01", "2035-06-30")], UNCHANGED),
         ([row("2041-07-01", "2042-06-30"), row("2040-06-30", "2041-06-30")], "2042-07-01"),
         ([row("2040-06-30", "2041-06-30"), row("2041-07-02", "2042-06-30")], "2041-07-01"),
     ],
-    ids=["next day", "overlap", "no end", "gap", "shorter", "two in a row", "gap after the first"],
+    ids=["next day", "overlap", "no end", "gap", "two in a row", "gap after the first"],
 )
 @pytest.mark.parametrize("current", [[], [NOW]], ids=["alone", "beside the current row"])
 def test_later_row_extends_an_access_that_lasts_until_it_starts(lab, current, rows, expiry):
@@ -45,14 +44,16 @@ def test_later_row_extends_an_access_that_lasts_until_it_starts(lab, current, ro
 @pytest.mark.parametrize("current", [[], [NOW]], ids=["alone", "beside the current row"])
 def test_later_row_of_a_namesake_extends_nothing(lab, current, other):
     save(HEADER, row("2040-06-30", "2041-06-30", **other), *current)
-    assert "people.csv:2: the row starts later, and has another address" in lab.must(UPDATE)
+    said = lab.must(UPDATE)
+    assert "people.csv:2: the row starts later, and has another address" in said
+    assert ("dave, erin, finn. " in said) is not bool(current)
     assert spec_of(lab, "erin")["expiresAt"] == UNCHANGED
 
 
 def test_later_row_may_have_the_new_address_of_the_current_row(lab):
     later = row("2040-06-30", "2041-06-30", mail="lee@b.example")
     save(HEADER, NOW.replace("erin@", "lee@"), later)
-    assert "extends no access" not in lab.must(f"{UPDATE} --yes")
+    assert "does not count" not in lab.must(f"{UPDATE} --yes")
     assert spec_of(lab, "erin")["expiresAt"] == "2041-07-01"
 
 
@@ -62,9 +63,62 @@ def test_later_row_without_a_column_for_end_dates_keeps_the_expiry(lab, title, c
     assert "0 changed" in lab.must(UPDATE)
 
 
-def test_later_row_gives_no_end_to_an_access_that_has_none(lab):
-    save(HEADER, row("2040-01-01", "2041-01-01", name="finn", mail="", first=""))
+@pytest.mark.parametrize("name", ["erin", "finn"])
+@pytest.mark.parametrize("start", ["2035-01-01", "2045-01-01"], ids=["contract", "rehire"])
+def test_access_does_not_outlast_rows_that_all_start_later(lab, name, start):
+    save(
+        HEADER,
+        *(row(start, end, name=name, mail="", first="") for end in ("2036-06-30", "2035-06-30")),
+    )
+    lab.must(UPDATE)
+    assert spec_of(lab, name)["expiresAt"] == "2036-07-01"
     assert "0 changed" in lab.must(UPDATE)
+
+
+def test_shorter_later_row_does_not_end_a_current_contract(lab):
+    save(HEADER, NOW, row("2035-01-01", "2035-06-30"))
+    assert "0 changed" in lab.must(UPDATE)
+
+
+def test_later_row_with_only_an_address_extends_nothing_and_gets_a_warning(lab):
+    save(HEADER, NOW, row("2040-06-30", "", name=""), row("2040-06-30", "", name="", mail="x@b"))
+    said = lab.must(UPDATE)
+    assert "people.csv:3: the row starts later, and has the address of erin but no user" in said
+    assert ("0 changed" in said, said.count("warning")) == (True, 1)
+
+
+@pytest.mark.parametrize(("other", "code"), [("2035-03-01", 0), ("2025-03-01", 2)])
+def test_no_other_contract_moves_a_suspension(lab, other, code):
+    rows = "erin,erin@b.example,2020-01-01,2035-03-01", f"erin,erin@b.example,{other},"
+    save("user,mail,Start date,Suspended", *rows)
+    lab.must(UPDATE, code)
+    assert spec_of(lab, "erin")["expiresAt"] == (UNCHANGED if code else "2035-03-01")
+
+
+@pytest.mark.parametrize(("start", "code"), [("2025-01-01", 2), ("2029-12-15", 0)])
+def test_past_suspension_gives_way_only_to_a_contract_that_began_afterwards(lab, start, code):
+    rows = "erin,erin@b.example,2020-01-01,2029-12-15", f"erin,erin@b.example,{start},"
+    save("user,mail,Start date,Suspended", *rows)
+    lab.must(UPDATE, code)
+
+
+@pytest.mark.parametrize(
+    ("end", "expiry"), [("2041-06-30", "2041-07-01"), ("2035-06-30", UNCHANGED), ("", None)]
+)
+@pytest.mark.parametrize("order", [1, -1])
+def test_two_current_contracts_give_the_groups_of_both_until_the_later_end(lab, end, expiry, order):
+    save(HEADER, *[NOW, row("2030-01-01", end).replace("family", "chess")][::order])
+    lab.must(f"{UPDATE} --yes")
+    spec = spec_of(lab, "erin")
+    assert (spec["groups"], spec.get("expiresAt")) == (["family", "chess"], expiry)
+
+
+@pytest.mark.parametrize(
+    "other", [NOW, row("", ""), row("2025-01-01", "", mail="lee@b.example")], ids=repr
+)
+def test_second_current_row_without_another_start_or_of_a_namesake_is_a_mistake(lab, other):
+    save(HEADER, NOW, other)
+    assert 'people.csv:3: line 2 has the username "erin" too' in refusal(lab, code=2)
 
 
 def test_later_row_does_not_undo_the_end_that_another_row_gives(lab):
@@ -121,6 +175,7 @@ def test_ended_row_is_ignored_beside_a_current_row_that_started_after_it(lab, en
     save(HEADER, ended, NOW)
     said = lab.must(UPDATE)
     assert ("0 changed" in said, "not active" in said) == (True, False)
+    assert "a later row of the person is current: erin in line 2\n" in said
 
 
 @pytest.mark.parametrize(

@@ -66,6 +66,13 @@ def test_three_people_who_are_more_than_a_tenth_are_refused_despite_yes(lab, peo
     assert disabled(lab) == ["bob", "carol", "dave"]
 
 
+def test_note_names_an_admin_without_an_object_who_has_no_row(lab):
+    for name in ("sam", "tom", "svc-wiki"):
+        lab.web_ui.make_user(name, "lldap_admin")
+    save("user,mail", "tom,tom@by-hand.example")
+    assert "are not in the list, and stay unchanged: alice, sam. " in lab.must(UPDATE)
+
+
 def test_people_of_invalid_rows_do_not_count_as_missing(lab):
     save("user,mail", "erin,erin@b.example", "bob,", "carol,", "dave,")
     assert "incomplete" not in refusal(lab, f"{DISABLE} --yes", code=2)

@@ -101,3 +101,12 @@ def test_advice_for_two_equal_columns_ignores_one_unless_their_titles_are_the_sa
 def test_column_read_as_the_field_keeps_its_dates(lab):
     save("user,mail,End date", "erin,erin@b.example,2040-06-30")
     assert "0 changed" in lab.must(f"{UPDATE} --column 'End date=expiresAt'")
+
+
+def test_cell_for_one_column_does_not_reverse_the_marks_of_another(lab):
+    rows = "erin,erin@b.example,1,0,1", "finn,finn@b.example,1,1,1", "bob,,0,0,1"
+    save("user,mail,Status,Locked,Enabled", *rows)
+    said = lab.must(f"{UPDATE} --cell 1=Active --cell 0=Inactive --yes")
+    assert "locks finn, bob out" in said
+    save("user,mail,Status,Gesperrt", "erin,erin@b.example,ja,", "gina,gina@b.example,ja,ja")
+    assert "add --cell 'text=no'" in refusal(lab, f"{UPDATE} --cell ja=Active", code=2).lower()

@@ -142,6 +142,12 @@ def test_other_address_of_an_ordinary_account_without_an_object_is_refused(lab):
     assert "the e-mail address of sam differs" in refusal(lab)
 
 
+def test_warning_says_if_a_leaver_without_an_object_may_be_a_namesake(lab):
+    lab.web_ui.make_user("sam", "lldap_admin")
+    save(HEADER, "sam,another@b.example,,,,no")
+    assert "stay enabled: sam (whose account has another address" in lab.must(UPDATE)
+
+
 @pytest.mark.parametrize("cells", [",no", "2020-01-31,yes"])
 def test_warning_names_a_leaver_without_an_object_and_its_command_locks_out(lab, cells):
     lab.web_ui.make_user("sam", "lldap_admin")

@@ -78,7 +78,8 @@ def expected(spec, row, has_flags):
     if row.get("Start date", "") >= FAR:
         end = DAY_AFTER.get(row.get("End date"), "never")
         extends = "End date" in row and row["Start date"] == spec.get("expiresAt") < end
-        row = {"End date": row["End date"]} if extends else {}
+        ends_it = "End date" in row and end < (spec.get("expiresAt") or "never")
+        row = {"End date": row["End date"]} if extends or ends_it else {}
     return following_active_row(spec, row, has_flags)
 
 

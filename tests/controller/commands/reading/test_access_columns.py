@@ -164,7 +164,7 @@ def test_file_time_of_active_directory_becomes_the_expiry(read):
         ("Status", ("0", "1"), 2, "the same mistake: 3"),
         ("Active", ("x", ""), 3, "Write Active or Inactive"),
         ("Aktiv", ("ja", "nein"), 2, "--cell 'TEXT=Active'"),
-        ("Disabled", ("no", "soon"), 3, "--cell 'TEXT=Active'"),
+        ("Disabled", ("no", "soon"), 3, "--cell 'TEXT=yes'"),
         ("Termination Date", ("", "03/06/2040"), 3, "can mean 2040-03-06 or 2040-06-03"),
         ("Last day", ("", "left"), 3, "--cell 'TEXT=Never'"),
         ("Project end", ("", END), 1, "=Status"),
