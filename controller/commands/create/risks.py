@@ -13,6 +13,7 @@ from controller.commands.create.changes import PersonChange, comparable
 from controller.commands.create.target import Target
 from controller.kubernetes.cache import names_in
 from lldap import GroupWithMembers
+from lldap.names import group_key
 
 
 def describe_risks(
@@ -71,8 +72,11 @@ def _describe_losses(
             members[comparable(name)].add(username)
     for group in (each for each in target.live.entries if isinstance(each, GroupWithMembers)):
         members[comparable(group.display_name)].update(group.members)
+    has_unknown = not target.group_names.issuperset(map(group_key, named_groups))
     for name in sorted(unnamed):
+        pair = shlex.quote(f"NAME={name}")
+        cell = f". If the list has another name for the group, add --cell {pair} instead"
         yield (
             f"{name} loses {lost[name]} of {len(members[name])} members, because no row names it. "
-            f"To keep them, add --keep-group {shlex.quote(name)}"
+            f"To keep them, add --keep-group {shlex.quote(name)}{cell * has_unknown}"
         )

@@ -14,6 +14,11 @@ from controller.commands.terminal.text import join_names, quoted
 MAX_COLUMNS: Final = 16_384
 """The width of a sheet in Excel and LibreOffice, which may save all those cells in each row."""
 
+ADD_HEADER: Final = (
+    "add a header that names the columns Username and Email. If the header has other titles for "
+    "them, add --column 'TITLE=Username' and --column 'TITLE=Email'"
+)
+
 # The header is looked for in this many rows, not counting empty rows.
 _FIRST_ROWS: Final = 20
 _REQUIRED: Final = {"username": "Username", "email": "Email"}
@@ -47,7 +52,9 @@ class Header:
 
     def describe_mistakes(self) -> Iterator[str]:
         """Yield a message for each column that is missing, and each field that has several."""
-        for title in self._renames.find_unused(self.saved.cells if self.line else ()):
+        if not self.line and self._renames.find_unused(()):
+            yield f"no header was recognised, so --column finds no title. First {ADD_HEADER}"
+        for title in self._renames.find_unused(self.saved.cells) if self.line else ():
             yield f"no column has the title {quoted(title)}, which --column names. Correct the flag"
         for name, title in _REQUIRED.items():
             if name not in self.columns:

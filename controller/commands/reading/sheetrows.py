@@ -6,7 +6,7 @@ from typing import Final
 
 from controller.commands.reading.csvfile import SEPARATORS, Row, rows_of
 from controller.commands.reading.documents import UnreadableError
-from controller.commands.reading.header import MAX_COLUMNS, Header
+from controller.commands.reading.header import ADD_HEADER, MAX_COLUMNS, Header
 from controller.commands.terminal.text import join_names, quoted
 
 MAX_PEOPLE: Final = 10_000
@@ -15,7 +15,6 @@ MAX_PEOPLE: Final = 10_000
 # The words depend on the spreadsheet's language, as in `#NV` and `#WERT!`.
 FORMULA_ERROR: Final = re.compile(r"#(?:N/[ABD]|NV\b|[A-Z/0]{3,9}[!?])")
 _COMMENT: Final = re.compile(f"(?!{FORMULA_ERROR.pattern})#")
-ADD_HEADER: Final = "add a header that names the columns Username and Email"
 _ONE_CELL: Final = (
     "the whole row is in one cell, as a spreadsheet saves it if it has opened the file with "
     "another separator. Split each such row into columns"
@@ -65,8 +64,8 @@ class SheetRows:
         if len(rows) > 1 and not (has_header or any("@" in row.cell(1) for row in rows)):
             if joined := next(filter(_is_one_cell, rows), None):
                 raise UnreadableError(joined.line, _ONE_CELL)
-            why = "no row has an e-mail address in column 2. Separate the cells with commas, and"
-            raise UnreadableError(0, f"{why} {ADD_HEADER}")
+            why = "no row has an e-mail address in column 2. Separate the cells with commas"
+            raise UnreadableError(0, f"{why} or semicolons, and {ADD_HEADER}")
         # Some programs write a separator after the last cell of every row, but not of the header.
         shortest = min((len(row.cells) for row in rows if row.cells), default=0)
         reasons = [self._describe_malformed(row, shortest) for row in rows]

@@ -185,7 +185,7 @@ def test_notes_name_existing_people_whose_rows_have_changed(cli_bed, flags):
     ]
     code, out, err = printed(cli_bed, "\n".join([header, *rows]), flags)
     assert (code, out) == (0, "")
-    _, groups, expiry, others, leavers, count = err.splitlines()
+    _, groups, expiry, others, count, leavers = err.splitlines()
     assert ":3: f exists already" in groups
     assert '(groups "family" -> "chess"). To change the manifest, add --update' in groups
     assert '(expiresAt "2040-07-01" -> none). ' in expiry

@@ -55,12 +55,21 @@ def test_ignored_column_is_neither_read_nor_named_and_may_be_absent(cli_bed):
     [
         (["user,mail", "a,a@b"], "Department=Groups", 'no column has the title "Department"'),
         ([""], "Department=Groups", "it lists no people"),
-        (["a,a@b"], "username=Login", 'no column has the title "username"'),
+        (["a,a@b"], "username=Login", "no header was recognised"),
+        (["Kennung;Post;Team", "a;a@b;x"], "Team=Groups", "add --column 'TITLE=Username' and"),
         (["user,mail,Lage", "a,a@b,x"], "Lage=Statsu", '"Statsu", under which it is not read'),
         (["user,mail,Lage", "a,a@b,x"], "Lage=Name --column user=", "no column for spec.username"),
         (["login,mail,Lage", "a,a@b,x"], "Lage=User", '"User", under which it is not read'),
     ],
-    ids=["absent", "empty", "no header", "mistyped", "username ignored", "better title"],
+    ids=[
+        "absent",
+        "empty",
+        "no header",
+        "foreign header",
+        "mistyped",
+        "username ignored",
+        "better title",
+    ],
 )
 def test_column_that_cannot_be_read_as_the_flag_says_is_a_mistake(cli_bed, lines, flag, why):
     save(*lines)

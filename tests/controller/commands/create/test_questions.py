@@ -78,6 +78,15 @@ def test_loss_of_a_group_that_no_row_names_is_asked_and_the_advice_keeps_it(hpc)
     assert spec_of(hpc, "erin")["groups"] == ["family"]
 
 
+def test_advice_for_a_group_that_the_list_calls_otherwise_keeps_its_members(hpc):
+    save(HEADER, ERIN.replace("family", "Cluster"), FINN.replace("family", "family;hpc"))
+    assert "--cell" not in hpc.must(f"{UPDATE} --dry-run")
+    save(HEADER, ERIN.replace("family", "Cluster"), FINN)
+    (flag,) = re.findall("--cell [^ ]*", refusal(hpc, UPDATE))
+    hpc.must(f"{UPDATE} {flag.replace('NAME', 'Cluster')}")
+    assert spec_of(hpc, "erin")["groups"] == ["HPC"]
+
+
 def test_loss_of_a_group_that_another_row_names_is_not_asked(hpc):
     save(HEADER, ERIN, FINN.replace("family", "Hpc"))
     assert "2 changed" in hpc.must(UPDATE)
@@ -121,7 +130,7 @@ def test_leaver_without_a_username_gets_a_warning(lab):
     [
         (
             "sam@by-hand.example",
-            "have an account, but no LldapUser that the list could change: sam",
+            "have an account, but no LldapUser that the list could change: sam (so the end date",
         ),
         (
             "sam@b.example",
@@ -152,7 +161,7 @@ def test_warning_says_if_a_leaver_without_an_object_may_be_a_namesake(lab):
 def test_warning_names_a_leaver_without_an_object_and_its_command_locks_out(lab, cells):
     lab.web_ui.make_user("sam", "lldap_admin")
     save(HEADER, f"sam,sam@by-hand.example,,,{cells}")
-    (warning,) = warnings(lab.must(UPDATE))
+    warning = lab.must(UPDATE).splitlines()[-1]
     (command,) = re.findall(
         "stay enabled: sam. To lock them out, run `kubectl lldap (.*)`", warning
     )
