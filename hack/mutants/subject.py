@@ -95,6 +95,12 @@ EQUIVALENT = {
         "!=",
         "==",
     ): "a set of one key instead of the key: only larger",
+    (
+        "controller/commands/reading/renames.py",
+        "pair = self._pairs.get(_key(cell)) if self._pairs else None",
+        "self._pairs",
+        "True",
+    ): "a look-up in an empty dict finds nothing: only slower",
 }
 """Why each equivalent mutant changes no behaviour, keyed by file, source line, old and new text."""
 

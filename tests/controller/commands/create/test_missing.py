@@ -98,3 +98,11 @@ def test_list_for_one_namespace_does_not_concern_another(lab, cluster):
     assert lab.run(f"{DISABLE} -n team-a --yes", cluster=cluster).code == 0
     assert disabled(lab) == ["tom"]
     assert "disabled" not in spec_of(lab, "bob")
+
+
+@pytest.mark.parametrize(("name", "policy"), [("svc-wiki", "GenerateOnce"), ("wiki", "Generate")])
+def test_prefix_or_policy_alone_marks_an_application(lab, name, policy):
+    lab.must(f"create user {name} --email wiki@b.example --output accounts")
+    edit(lab, name, "GenerateOnce", policy)
+    save_without()
+    assert "0 changed" in lab.must(DISABLE)

@@ -119,3 +119,8 @@ def test_cell_for_one_column_does_not_reverse_the_marks_of_another(lab):
     assert "locks finn, bob out" in said
     save("user,mail,Status,Gesperrt", "erin,erin@b.example,ja,", "gina,gina@b.example,ja,ja")
     assert "add --cell 'text=no'" in refusal(lab, f"{UPDATE} --cell ja=Active", code=2).lower()
+
+
+def test_mistakes_of_a_list_without_further_titles_need_no_server(cli_bed):
+    save("user,mail,", "gina,,a remark")
+    assert "could not check" not in refusal(cli_bed, CREATE, code=2, cluster=False)

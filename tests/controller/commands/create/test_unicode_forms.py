@@ -90,3 +90,8 @@ def test_row_names_existing_group_in_the_form_that_the_group_has(cli_bed, listed
     cli_bed.web_ui.make_group(COMBINING)
     save(f"erin,e@example.org,,family;{listed},yes")
     assert specs(cli_bed)[0]["groups"] == ["family", COMBINING]
+
+
+def test_name_of_a_group_keeps_its_full_width_letters(cli_bed):
+    save("erin,e@example.org,,\uff21-team,yes")
+    assert specs(cli_bed)[0]["groups"] == ["\uff21-team"]

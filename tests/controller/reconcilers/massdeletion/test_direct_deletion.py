@@ -227,3 +227,14 @@ def test_admin_whose_earlier_lock_out_was_interrupted_is_logged_out_before_the_d
     bed.lldap.hooks.remove(refusal)
     bed.run(700, step=10)
     assert (fates(bed, ["ann"]), session.rights()) == ("g", "none")
+
+
+def test_next_account_with_the_name_of_a_directly_deleted_one_is_deleted_directly_too():
+    bed = leaver()
+    bed.run(305, step=5)
+    bed.user("ann", **FLUX)
+    bed.run(70, step=10)
+    delete(bed, ["ann"], gap=3)
+    bed.clear_logs()
+    bed.run(305, step=5)
+    assert (fates(bed, ["ann"]), bed.mutations()) == ("g", ["deleteUser"])
