@@ -656,7 +656,10 @@ def test_plan_predicts_the_real_deletion(count, steps, fate):
 def test_doctor_says_which_deletions_can_be_undone():
     bed, _ = firm(1)
     said = " ".join(run_on(bed, "doctor").said.split())
-    assert "5 minutes. Only a mass deletion, or one by Argo CD or Flux, can be undone" in said
+    assert (
+        "5 minutes. Only a mass deletion, or one by Argo CD, Flux or a Helm hook, can be undone"
+        in said
+    )
 
 
 def test_dry_run_of_a_long_prune_reads_lldap_only_after_the_wait():

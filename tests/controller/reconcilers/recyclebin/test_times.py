@@ -37,12 +37,11 @@ def test_confirmed_hold_gives_the_whole_period_from_the_confirmation(bed, has_ex
     assert (confirmed.lock_out_at, confirmed.delete_at) == (now, now + period)
 
 
-def test_object_of_another_person_that_the_cache_lacks_still_holds_off_the_deletion(
-    bed, monkeypatch
-):
+def test_object_of_another_person_holds_off_the_deletion_only_while_it_exists(bed):
     lock_out(bed, USER, "ann")
-    (reflector,) = bed.operator.informers[USER].reflectors
-    monkeypatch.setattr(reflector, "step", lambda: 1.0)
     bed.user("ann", email="another@example.org")
     pass_the_period(bed)
     assert Directory(bed).has_user("ann")
+    bed.delete(USER, "ann")
+    bed.run(60, step=10)
+    assert not Directory(bed).has_user("ann")
