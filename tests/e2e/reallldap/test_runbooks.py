@@ -118,7 +118,7 @@ def test_mass_deletion_is_reported_until_it_is_undone_or_confirmed(site, people,
     assert "deletion delay:" not in doctor(site)
 
 
-def test_admin_from_the_web_ui_gets_her_groups_back_by_leaving_lldap_admin(site, people):
+def test_admin_from_the_web_ui_gets_her_groups_back_and_stays_protected(site, people):
     admin, staff = people[0], f"{site.home}-staff"
 
     def groups(name):
@@ -135,15 +135,8 @@ def test_admin_from_the_web_ui_gets_her_groups_back_by_leaving_lldap_admin(site,
     wait_until(lambda: not site.exists("LldapGroup", staff), "the LldapGroup goes", SECONDS)
 
     site.group(staff)
-    site.user(admin, groups=[staff])
-    apply(site, people[1:], groups=[staff])
-    site.wait(USER, admin, "ProtectedAccount")
-    assert (groups(people[1]), groups(admin)) == ({staff}, {"lldap_admin"})
-
-    leave = "mutation($u: String!, $g: Int!) {removeUserFromGroup(userId: $u, groupId: $g) {ok}}"
-    site.by_hand.session.data(leave, u=admin, g=ADMINS)
-    site.wait(USER, admin)
-    site.by_hand.add(admin, ADMINS)
+    apply(site, people, groups=[staff])
+    wait_until(lambda: staff in groups(admin), "the admin is back in her group", SECONDS)
     site.edit(USER, admin, "ProtectedAccount", displayName="An admin again")
     assert groups(admin) == {staff, "lldap_admin"}
     assert site.binds(admin, OWN)
