@@ -95,6 +95,25 @@ def test_no_other_contract_moves_a_suspension(lab, other, code):
     assert spec_of(lab, "erin")["expiresAt"] == (UNCHANGED if code else "2035-03-01")
 
 
+def test_suspension_in_the_newer_of_two_current_rows_is_not_merged_away(lab):
+    rows = "erin,erin@b.example,2020-01-01,", "erin,erin@b.example,2025-03-01,2035-03-01"
+    save("user,mail,Start date,Suspended", *rows)
+    assert 'line 2 has the username "erin" too' in refusal(lab, code=2)
+
+
+def test_suspension_in_a_later_row_ends_the_access(lab):
+    save("user,mail,Start date,Suspended", "erin,erin@b.example,2034-01-01,2035-03-01")
+    lab.must(UPDATE)
+    assert spec_of(lab, "erin")["expiresAt"] == "2035-03-01"
+
+
+def test_later_row_does_not_replace_an_expiry_that_is_not_a_time(lab):
+    edit(lab, "erin", UNCHANGED, "2040-02-31")
+    save(HEADER, row("2040-02-01", "2041-06-30"))
+    lab.must(UPDATE)
+    assert spec_of(lab, "erin")["expiresAt"] == "2040-02-31"
+
+
 @pytest.mark.parametrize(("start", "code"), [("2025-01-01", 2), ("2029-12-15", 0)])
 def test_past_suspension_gives_way_only_to_a_contract_that_began_afterwards(lab, start, code):
     rows = "erin,erin@b.example,2020-01-01,2029-12-15", f"erin,erin@b.example,{start},"

@@ -106,3 +106,11 @@ def test_prefix_or_policy_alone_marks_an_application(lab, name, policy):
     edit(lab, name, "GenerateOnce", policy)
     save_without()
     assert "0 changed" in lab.must(DISABLE)
+
+
+def test_list_without_a_namespace_concerns_every_file_in_the_folder(lab):
+    lab.must("create user pia --email pia@b.example -n team-a --output accounts")
+    lab.apply()
+    save_without("bob")
+    lab.must(f"{DISABLE} --yes")
+    assert disabled(lab) == ["bob", "pia"]

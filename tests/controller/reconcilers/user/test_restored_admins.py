@@ -4,12 +4,13 @@ import pytest
 
 from controller.api import LLDAP_USER
 from controller.api.names import DRY_RUN_ANNOTATION, PAUSED_ANNOTATION, RESET_PASSWORD_ANNOTATION
+from tests.controller.reconcilers.massdeletion.helpers import stall
 from tests.support import backups
 from tests.support.access import groups_of
 from tests.support.accounts import reference
 from tests.support.bed import Bed
 from tests.support.directory import Directory, invitation, owner_attr
-from tests.support.leavers import OWN, logged_in
+from tests.support.leavers import OWN, deliver_events, logged_in
 from tests.support.sshkeys import key
 
 USER = "LldapUser"
@@ -201,3 +202,27 @@ def test_invitation_for_another_namespace_takes_the_account_from_the_team_for_go
     bed.user("ann", disabled=True)
     bed.run(3)
     assert is_admin(bed)
+
+
+def test_restored_object_with_a_new_address_deletes_an_account_that_is_not_protected():
+    bed = with_admin()
+    backups.force_delete(bed, USER, "bob")
+    bed.run(1)
+    bed.user("bob", email="robert@example.org")
+    add_finalizer(bed, "bob")
+    bed.delete(USER, "bob")
+    bed.run(10)
+    assert not Directory(bed).has_user("bob")
+
+
+def test_restored_object_whose_finalizer_was_just_removed_takes_nothing_back(monkeypatch):
+    bed = without_object()
+    bed.user("ann", disabled=True)
+    add_finalizer(bed, "ann")
+    bed.delete(USER, "ann")
+    deliver_events(bed)
+    stall(bed, USER, monkeypatch)
+    backups.force_delete(bed, USER, "ann")
+    bed.clear_logs()
+    bed.run(10)
+    assert (bed.mutations(), is_admin(bed)) == ([], True)
