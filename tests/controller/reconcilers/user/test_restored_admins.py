@@ -134,6 +134,7 @@ def test_deleting_the_new_object_deletes_the_account_only_after_a_lock_out(is_re
     else:
         add_finalizer(bed, "ann")
     bed.delete(USER, "ann")
+    deliver_events(bed)
     bed.run(10)
     assert Directory(bed).has_user("ann") is not disabled
     assert disabled or (bed.ready(USER, "ann"), is_admin(bed)) == (PROTECTED, True)
@@ -211,6 +212,7 @@ def test_restored_object_with_a_new_address_deletes_an_account_that_is_not_prote
     bed.user("bob", email="robert@example.org")
     add_finalizer(bed, "bob")
     bed.delete(USER, "bob")
+    deliver_events(bed)
     bed.run(10)
     assert not Directory(bed).has_user("bob")
 
