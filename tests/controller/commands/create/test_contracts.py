@@ -214,3 +214,10 @@ def test_ended_row_that_may_still_count_is_a_mistake_beside_a_current_row(lab, r
     save(HEADER, *rows)
     said = refusal(lab, code=2)
     assert 'people.csv:3: line 2 has the username "erin" too. Correct one of the two rows' in said
+
+
+@pytest.mark.parametrize("wide", [{"name": "\uff45rin"}, {"mail": "erin\uff20b.example"}])
+def test_ended_row_with_full_width_letters_belongs_to_the_same_person(lab, wide):
+    save(HEADER, row("2015-01-01", "2019-12-31", **wide), NOW)
+    said = lab.must(UPDATE)
+    assert ("0 changed" in said, "a later row of the person is current" in said) == (True, True)
