@@ -95,13 +95,13 @@ def test_no_other_contract_moves_a_suspension(lab, other, code):
     assert spec_of(lab, "erin")["expiresAt"] == (UNCHANGED if code else "2035-03-01")
 
 
-def test_suspension_in_the_newer_of_two_current_rows_is_not_merged_away(lab):
+def test_two_current_rows_are_a_mistake_if_the_newer_one_has_a_suspension(lab):
     rows = "erin,erin@b.example,2020-01-01,", "erin,erin@b.example,2025-03-01,2035-03-01"
     save("user,mail,Start date,Suspended", *rows)
     assert 'line 2 has the username "erin" too' in refusal(lab, code=2)
 
 
-def test_suspension_in_a_later_row_ends_the_access(lab):
+def test_suspension_in_a_later_row_becomes_the_expiry(lab):
     save("user,mail,Start date,Suspended", "erin,erin@b.example,2034-01-01,2035-03-01")
     lab.must(UPDATE)
     assert spec_of(lab, "erin")["expiresAt"] == "2035-03-01"
@@ -217,7 +217,7 @@ def test_ended_row_that_may_still_count_is_a_mistake_beside_a_current_row(lab, r
 
 
 @pytest.mark.parametrize("wide", [{"name": "\uff45rin"}, {"mail": "erin\uff20b.example"}])
-def test_ended_row_with_full_width_letters_belongs_to_the_same_person(lab, wide):
+def test_ended_row_with_full_width_characters_belongs_to_the_same_person(lab, wide):
     save(HEADER, row("2015-01-01", "2019-12-31", **wide), NOW)
     said = lab.must(UPDATE)
     assert ("0 changed" in said, "a later row of the person is current" in said) == (True, True)

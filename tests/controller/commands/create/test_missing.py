@@ -108,7 +108,7 @@ def test_prefix_or_policy_alone_marks_an_application(lab, name, policy):
     assert "0 changed" in lab.must(DISABLE)
 
 
-def test_list_without_a_namespace_concerns_every_file_in_the_folder(lab):
+def test_list_without_a_namespace_disables_the_missing_people_of_every_namespace(lab):
     lab.must("create user pia --email pia@b.example -n team-a --output accounts")
     lab.apply()
     save_without("bob")

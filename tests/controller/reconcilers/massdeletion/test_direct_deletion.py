@@ -4,7 +4,14 @@ import pytest
 
 from controller.api.names import PAUSED_ANNOTATION
 from sandbox.lldap import faults
-from tests.controller.reconcilers.massdeletion.helpers import FLUX, access, delete, fates, with_ann
+from tests.controller.reconcilers.massdeletion.helpers import (
+    FLUX,
+    access,
+    delete,
+    fates,
+    stall,
+    with_ann,
+)
 from tests.controller.reconcilers.recyclebin.helpers import GROUP, USER
 from tests.support.accounts import calls_of, only, refused
 from tests.support.commandline import run_on
@@ -144,6 +151,26 @@ def test_paused_object_keeps_its_account_although_its_namespace_may_no_longer_be
     assert fates(bed, ["ann"]) == "b"
 
 
+def test_object_of_another_person_does_not_hold_off_a_deletion_that_was_meant_to_be_final():
+    bed = leaver()
+    confirm(bed)
+    bed.run(5)
+    bed.user("ann", email="another@example.org", annotations={PAUSED_ANNOTATION: "true"}, **FLUX)
+    bed.run(620, step=10)
+    assert fates(bed, ["ann"]) == "g"
+
+
+def test_confirmation_names_the_paused_object_of_a_held_account_that_became_an_admin():
+    bed = with_ann(others=3)
+    delete(bed, ["ann", "p00", "p01"])
+    bed.run(5)
+    Directory(bed).add("ann", "lldap_admin")
+    bed.user("ann", annotations={PAUSED_ANNOTATION: "true"})
+    bed.run(20, step=10)
+    said = " ".join(run_on(bed, "deletions", "--confirm", "ann").said.split())
+    assert "the paused LldapUser team-a/ann would restore it" in said
+
+
 def test_refused_deletion_of_a_locked_out_account_is_sent_once_for_each_retry(caplog):
     bed = leaver()
     confirm(bed)
@@ -154,8 +181,7 @@ def test_refused_deletion_of_a_locked_out_account_is_sent_once_for_each_retry(ca
 
 def test_object_that_the_informer_has_not_seen_yet_keeps_its_account(monkeypatch):
     bed = leaver()
-    (reflector,) = bed.operator.informers[USER].reflectors
-    monkeypatch.setattr(reflector, "step", lambda: 1.0)
+    stall(bed, USER, monkeypatch)
     bed.user("ann", **FLUX)
     bed.run(320, step=5)
     assert (fates(bed, ["ann"]), access(bed)[0]) == ("b", True)

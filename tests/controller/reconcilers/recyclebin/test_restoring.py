@@ -10,6 +10,7 @@ import pytest
 
 from controller.api import DRY_RUN_ANNOTATION, PAUSED_ANNOTATION
 from controller.ownership.recyclestate import format_time
+from tests.controller.reconcilers.massdeletion.helpers import fates
 from tests.controller.reconcilers.recyclebin.helpers import (
     CONFLICT,
     DELAY,
@@ -372,6 +373,42 @@ def test_renamed_group_keeps_name_and_members_after_database_restore(bed):
     bed.lldap.restore(backup)
     resync(bed)
     assert (bed.ready(GROUP, "staff"), groups_of(bed, "bob")) == (VERIFIED, {"crew"})
+
+
+def back_up_during_the_delay(bed, kind, name):
+    """Delete the object, and return a backup of lldap from before the end of the delay."""
+    bed.delete(kind, name)
+    bed.run(5)
+    return bed.lldap.snapshot()
+
+
+def restore_database_while_paused(bed, kind, name, backup):
+    """Pause the object, restore the backup of lldap, and wait until the delay has ended."""
+    bed.settle()
+    bed.annotate(kind, name, PAUSED_ANNOTATION, "true")
+    bed.run(1)
+    bed.lldap.restore(backup)
+    resync(bed)
+    pass_the_delay(bed)
+
+
+def test_paused_owner_with_a_new_address_holds_off_the_lock_out_after_database_restore(bed):
+    backup = back_up_during_the_delay(bed, USER, "dana")
+    bed.user("dana")
+    bed.settle()
+    bed.user("dana", email=NEW)
+    restore_database_while_paused(bed, USER, "dana", backup)
+    assert (fates(bed, ["dana"]), is_disabled(bed, "dana")) == ("b", False)
+
+
+def test_paused_owner_with_a_new_name_keeps_its_groups_members_after_database_restore(bed):
+    Directory(bed).add("dana", "staff")
+    backup = back_up_during_the_delay(bed, GROUP, "staff")
+    bed.group("staff")
+    bed.settle()
+    bed.group("staff", displayName="crew")
+    restore_database_while_paused(bed, GROUP, "staff", backup)
+    assert groups_of(bed, "dana") == {"staff"}
 
 
 def test_deleted_user_and_group_are_locked_out_again_after_database_restore(bed):
