@@ -264,3 +264,78 @@ def test_next_account_with_the_name_of_a_directly_deleted_one_is_deleted_directl
     bed.clear_logs()
     bed.run(305, step=5)
     assert (fates(bed, ["ann"]), bed.mutations()) == ("g", ["deleteUser"])
+
+
+# --- an LldapUser that is disabled when it is deleted ------------------------------------------
+
+
+def delete_disabled(bed, gap):
+    bed.merge(USER, "ann", {"spec": {"disabled": True}})
+    bed.run(gap)
+    bed.delete(USER, "ann")
+
+
+@pytest.mark.parametrize("gap", [0, 3])
+@pytest.mark.parametrize("operation", [NEW_PASSWORD, "removeUserFromGroup"])
+@pytest.mark.parametrize(
+    ("tool", "is_older", "seconds"),
+    [({}, False, 4), ({}, True, 4), (FLUX, False, 600)],
+    ids=["kubectl", "kubectl and older", "Flux"],
+)
+def test_failing_lock_out_does_not_keep_a_disabled_account(tool, is_older, seconds, operation, gap):
+    bed = with_ann(tool, is_before_0_6_4=is_older)
+    bed.lldap.hooks.append(refused(operation, "not now"))
+    delete_disabled(bed, gap)
+    bed.run(seconds, step=seconds / 32)
+    assert (fates(bed, ["ann"]), bed.exists(USER, "ann")) == ("g", False)
+
+
+def test_failing_lock_out_does_not_outlast_the_deletion_delay():
+    bed = with_ann({}, recycle_bin_seconds=0, deletion_delay_seconds=60)
+    bed.lldap.hooks.append(refused(NEW_PASSWORD, "not now"))
+    delete_disabled(bed, 3)
+    bed.run(50, step=5)
+    assert fates(bed, ["ann"]) == "k"
+    bed.run(15, step=5)
+    assert fates(bed, ["ann"]) == "g"
+
+
+@both_releases
+def test_recycle_bin_repeats_a_failed_lock_out_without_waiting_for_five_minutes(is_older):
+    bed = with_ann(is_before_0_6_4=is_older)
+    bed.lldap.hooks.append(refusal := refused(NEW_PASSWORD, "not now"))
+    delete_disabled(bed, 3)
+    bed.run(4)
+    assert (fates(bed, ["ann"]), access(bed)) == ("b", (True, set()))
+    bed.lldap.hooks.remove(refusal)
+    bed.run(20)
+    assert access(bed) == (False, set())
+    bed.user("ann", groups=["staff"], **FLUX)
+    bed.run(5)
+    assert (bed.ready(USER, "ann"), access(bed)) == (("True", "Disabled"), (False, set()))
+
+
+@both_releases
+def test_disabled_admin_with_a_failing_lock_out_stays_only_for_a_logout(is_older):
+    bed = with_ann(is_before_0_6_4=is_older)
+    Directory(bed).add("ann", "lldap_admin")
+    (session,) = logged_in(bed, ["ann"])
+    bed.lldap.hooks.append(refusal := refused(NEW_PASSWORD, "not now"))
+    delete_disabled(bed, 3)
+    bed.run(600, step=10)
+    assert fates(bed, ["ann"]) == ("b" if is_older else "g")
+    bed.lldap.hooks.remove(refusal)
+    bed.run(400, step=10)
+    assert (fates(bed, ["ann"]), session.rights()) == ("g", "none")
+
+
+def test_disabled_account_is_not_recycled_while_its_object_cannot_be_read():
+    bed = with_ann()
+    failure = status_answer(500, "InternalError")
+    bed.api_transport.before = lambda call: (
+        failure if call.method == "GET" and call.path.endswith("/lldapusers/ann") else None
+    )
+    bed.merge(USER, "ann", {"spec": {"disabled": True}})
+    bed.delete(USER, "ann")
+    bed.run(10)
+    assert fates(bed, ["ann"]) == "k"
