@@ -274,6 +274,12 @@ def test_adopt_takes_an_admin_whose_group_allows_the_namespace_or_whose_file_is_
     assert admin.bed.ready(USER, "ann", TRUSTED) == admin.bed.ready(USER, "reader") == VERIFIED
 
 
+def test_adopt_speaks_of_built_in_groups_only_if_it_leaves_a_member_out(admin):
+    admin.web_ui.make_user("ulla")
+    said = admin.must("adopt --namespace people --output accounts --invite")
+    assert "members of built-in groups" not in said
+
+
 @pytest.mark.parametrize("namespace", ["people", TRUSTED])
 def test_adopt_that_cannot_read_the_cluster_takes_admins_only_into_their_namespace(
     admin, namespace

@@ -185,6 +185,17 @@ def test_moved_account_does_not_make_a_leaver_part_of_a_mass_deletion_after_a_re
     assert fates(bed, names[:2]) == "bg"
 
 
+def test_move_that_is_called_off_does_not_make_a_leaver_part_of_a_mass_deletion():
+    bed, names = firm(12)
+    bed.user(names[0], "team-b")
+    delete(bed, names[:1], gap=10)
+    bed.delete(USER, names[0], "team-b")
+    bed.run(5)
+    bed.operator.reconcilers.recent_deletions.read_lldap_once(bed.operator.mirror)
+    delete(bed, names[1:2], gap=5)
+    assert fates(bed, names[:2]) == "bg"
+
+
 def test_object_of_another_team_keeps_a_leavers_access_for_five_minutes_only():
     bed, (name,) = firm(1)
     bed.user(name, "team-b")
