@@ -315,6 +315,32 @@ def test_recycle_bin_repeats_a_failed_lock_out_without_waiting_for_five_minutes(
     assert (bed.ready(USER, "ann"), access(bed)) == (("True", "Disabled"), (False, set()))
 
 
+def test_restore_gives_no_group_back_that_a_failed_lock_out_had_left():
+    bed = with_ann()
+    bed.lldap.hooks.append(refusal := refused("removeUserFromGroup", "not now"))
+    delete_disabled(bed, 0)
+    bed.run(6)
+    assert (fates(bed, ["ann"]), access(bed)[1]) == ("b", {"staff", "choir"})
+    bed.lldap.hooks.remove(refusal)
+    bed.run(60, step=3)
+    bed.user("ann", groups=["staff"], disabled=False, **FLUX)
+    bed.run(10)
+    assert (fates(bed, ["ann"]), access(bed)) == ("k", (False, {"staff"}))
+
+
+@pytest.mark.parametrize("operation", [NEW_PASSWORD, "removeUserFromGroup"])
+def test_failed_lock_out_is_finished_despite_the_rate_limit_and_a_paused_object(operation):
+    bed = with_ann()
+    bed.start(max_deletions_per_minute=1)
+    bed.lldap.hooks.append(refusal := refused(operation, "not now"))
+    delete_disabled(bed, 0)
+    bed.run(4)
+    bed.lldap.hooks.remove(refusal)
+    bed.user("ann", annotations={PAUSED_ANNOTATION: "true"}, **FLUX)
+    bed.run(10)
+    assert (fates(bed, ["ann"]), access(bed)) == ("b", (False, set()))
+
+
 @both_releases
 def test_disabled_admin_with_a_failing_lock_out_stays_only_for_a_logout(is_older):
     bed = with_ann(is_before_0_6_4=is_older)
